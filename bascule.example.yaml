@@ -164,7 +164,7 @@ readonly: true
 #   snapshots: { enabled: false }
 #   backup-tests: {}                                      # off unless it stands here: boots each guest from its backup monthly
 
-# How many approvals: team (default), strict or solo; your own *.cedar files make it stricter. See docs/approvals.md.
+# How many approvals: team (default), lead, strict or solo; your own *.cedar files make it stricter. See docs/approvals.md.
 #
 # policy: { preset: strict, directory: /etc/bascule/policies }
 # requestHours: 1                                # hours after which a request without approval expires

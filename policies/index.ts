@@ -16,7 +16,7 @@ export { BUILT_IN_ACTIONS, type PolicyAction } from './schema.ts';
 export type { ConfiguredNames } from './unknown-names.ts';
 
 export interface PolicyOptions {
-  readonly preset: 'team' | 'strict' | 'solo';
+  readonly preset: 'team' | 'strict' | 'solo' | 'lead';
   /** The configured roles; the built-in ones are there in any case. */
   readonly roles: RoleConfig;
   readonly actions: readonly PolicyAction[];
@@ -68,6 +68,5 @@ function load(options: PolicyOptions): LoadedPolicies {
   const shipped = shippedPolicyFiles(options.preset);
   const alreadyParsed = site.length === 0 ? readPreparsedPolicies(shipped) : undefined;
   const policies = alreadyParsed ?? readPolicies(shipped, site, schema);
-  const isSolo = options.preset === 'solo';
-  return { policies, roles, siteRoles: options.roles, actions, schema, siteFiles: site, isSolo };
+  return { policies, roles, siteRoles: options.roles, actions, schema, siteFiles: site, preset: options.preset };
 }

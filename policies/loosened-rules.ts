@@ -60,10 +60,12 @@ export function askLoosenedRules(
   };
 }
 
-/** Somebody who works alone types the target instead. The requester's own vote never counts as an approval. */
-function demandAdmin(readers: readonly Policy[], { person }: PolicyQuestion, { isSolo }: LoadedPolicies): Ask {
+/** Whoever confirms their own changes types the target instead. The requester's own vote never counts as an approval. */
+function demandAdmin(readers: readonly Policy[], { person }: PolicyQuestion, { preset, roles }: LoadedPolicies): Ask {
   const refusal = { allowed: false, policies: readers.map(({ id }) => id), errors: [] };
-  if (isSolo && person.schedule === undefined) return ({ typed }) => (typed ? PASSES : refusal);
+  const isAdmin = person.roles.some((role) => roles.get(role)?.includes('admin'));
+  const confirmsAlone = preset === 'solo' || (preset === 'lead' && isAdmin);
+  if (confirmsAlone && person.schedule === undefined) return ({ typed }) => (typed ? PASSES : refusal);
   return (circumstances) => (approvalsFrom(circumstances, 'admin') >= 1 ? PASSES : refusal);
 }
 

@@ -14,7 +14,7 @@ function refuseRoundedNumber(_key: string, value: unknown): unknown {
 }
 
 const schema = buildPolicySchema([...BUILT_IN_ROLES.keys()], allPolicyActions(commands));
-const files = new Set(['solo', 'strict', 'team'].flatMap(shippedPolicyFiles));
+const files = new Set(['lead', 'solo', 'strict', 'team'].flatMap(shippedPolicyFiles));
 
 const lines = [...files].map((file) => {
   const hash = hashPolicyFile(readFileSync(file, 'utf8'));

@@ -81,7 +81,7 @@ export async function examineDeparture(id: string, parts: CountingParts) {
   return {
     unlinked: platforms.filter((platform) => !people.accountsOf(id)[platform] && people.givesRolesOn(platform)),
     isLastAdmin: await leavesFewer('admin', 1),
-    isLastApprover: config.policy.preset !== 'solo' && (await leavesFewer('operator', 2)),
+    isLastApprover: !['solo', 'lead'].includes(config.policy.preset) && (await leavesFewer('operator', 2)),
   };
 }
 

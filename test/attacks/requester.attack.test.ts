@@ -38,7 +38,7 @@ function isDenied(judge: PolicyJudge, role: string, action: string, risk: string
   return !judge.allows({ ...question, person: { id: 'vera', roles: [role] } });
 }
 
-describe.each(['team', 'strict', 'solo'] as const)('under %s', (preset) => {
+describe.each(['team', 'strict', 'solo', 'lead'] as const)('under %s', (preset) => {
   const config = { people, policy: { preset }, limits: UNLIMITED };
   const judge = loadPolicies({ preset, roles: {}, actions: commands });
   const attack = attacksOn({ ssh: true, automations: [], config });

@@ -47,7 +47,7 @@ describe('deciding about requests', () => {
   });
 
   test('nobody approves their own request, admins included, in any preset', () => {
-    for (const preset of ['team', 'strict', 'solo'] as const) {
+    for (const preset of ['team', 'strict', 'solo', 'lead'] as const) {
       const verdict = judge({ preset }).decide(ask('ada', 'approve', request({ requester: 'ada' })));
       expect(verdict.answer).toBe('denied');
       expect(verdict.policies).toEqual(['common.own-request']);
@@ -104,7 +104,7 @@ describe('read-only mode', () => {
 const cluster = { type: 'Cluster', cluster: 'ovh' } as const;
 const lines = ({ needs }: PolicyVerdict) => needs.map((need) => describePolicyNeed(need));
 
-describe.each(['team', 'strict', 'solo'] as const)('preset %s', (preset) => {
+describe.each(['team', 'strict', 'solo', 'lead'] as const)('preset %s', (preset) => {
   const judged = judge({ preset, actions: commands });
   const decide = judged.decide.bind(judged);
 
@@ -234,7 +234,7 @@ describe.each(['team', 'strict', 'solo'] as const)('preset %s', (preset) => {
 /** Several commands may share an action. */
 const actions = [...new Map(commands.map(({ action, risk }) => [`${action} ${risk}`, { action, risk }])).values()];
 const changes = actions.filter(({ risk }) => risk === 'routine' || risk === 'disruptive' || risk === 'destructive');
-const presets = ['team', 'strict', 'solo'] as const;
+const presets = ['team', 'strict', 'solo', 'lead'] as const;
 const resources: readonly PolicyResource[] = [
   { type: 'Cluster', cluster: 'ovh' },
   { type: 'Node', cluster: 'ovh', node: 'ovh1' },

@@ -7,7 +7,7 @@ import { describePolicyNeed, type PolicyVerdict } from '../../src/core/people/po
 import { ask, asksItself, judge, site, votesOf } from '../support/fakes/policy-questions.ts';
 
 describe('the shipped policies', () => {
-  const everything = ['team', 'strict', 'solo'].flatMap((preset) => shippedPolicyFiles(preset));
+  const everything = ['team', 'strict', 'solo', 'lead'].flatMap((preset) => shippedPolicyFiles(preset));
   const sources = new Map([...new Set(everything)].map((file) => [file, readFileSync(file, 'utf8')]));
 
   test('each has a comment in plain words right above its name', () => {
@@ -21,7 +21,7 @@ describe('the shipped policies', () => {
   });
 
   test('load with nothing but the built-in actions', () => {
-    for (const preset of ['team', 'strict', 'solo'] as const)
+    for (const preset of ['team', 'strict', 'solo', 'lead'] as const)
       expect(() => judge({ preset, actions: [] })).not.toThrow();
     expect(BUILT_IN_ACTIONS.map(({ action }) => action)).toContain('withdraw');
   });

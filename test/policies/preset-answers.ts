@@ -6,7 +6,7 @@ export const ONE_OR_PROOF = `${ONE}, or the proof of the requester, by a signatu
 export const TYPED = 'typed-confirmation';
 export const TYPED_ALONE = { noOtherApprover: true, confirmed: true, typed: true };
 
-type Preset = 'team' | 'strict' | 'solo';
+type Preset = 'team' | 'strict' | 'solo' | 'lead';
 const actions = [...someActions, { action: 'person.remove', risk: 'disruptive' } as const];
 
 /** Returns `allowed`, `denied`, or what is still missing. */

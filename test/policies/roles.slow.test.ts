@@ -11,7 +11,7 @@ function answer(options: Partial<PolicyOptions>, action: string, given: object =
 
 const rule = (text: string) => ({ siteDir: site({ 'site.cedar': `@id("site.rule") ${text};` }) });
 
-describe.each(['team', 'strict', 'solo'] as const)('a requester under %s', (preset) => {
+describe.each(['team', 'strict', 'solo', 'lead'] as const)('a requester under %s', (preset) => {
   // biome-ignore format: this is a table
   test.each([
     ['needs only an approval for routine work', 'ct.start', {}, 'approvals'],

@@ -7,16 +7,22 @@ import { allPolicyActions, buildPolicySchema } from '../../policies/schema.ts';
 import { readPreparsedPolicies } from '../../policies/shipped.ts';
 import { openTempFolder } from '../support/temp-folder.ts';
 
-test.each(['team', 'strict', 'solo'])('the preset %s, which no start validates, passes the validator', (preset) => {
-  const files = shippedPolicyFiles(preset);
-  for (const more of [[], ['dba', 'on-call']]) {
-    const schema = buildPolicySchema(['viewer', 'requester', 'operator', 'admin', ...more], allPolicyActions(commands));
-    const validated = readPolicies(files, [], schema);
-    expect(readPreparsedPolicies(files), 'a changed file needs npm run generate').toEqual(
-      validated.map((policy) => ({ ...policy, isJsonExact: true })),
-    );
-  }
-});
+test.each(['team', 'strict', 'solo', 'lead'])(
+  'the preset %s, which no start validates, passes the validator',
+  (preset) => {
+    const files = shippedPolicyFiles(preset);
+    for (const more of [[], ['dba', 'on-call']]) {
+      const schema = buildPolicySchema(
+        ['viewer', 'requester', 'operator', 'admin', ...more],
+        allPolicyActions(commands),
+      );
+      const validated = readPolicies(files, [], schema);
+      expect(readPreparsedPolicies(files), 'a changed file needs npm run generate').toEqual(
+        validated.map((policy) => ({ ...policy, isJsonExact: true })),
+      );
+    }
+  },
+);
 
 test('a shipped file that somebody has changed or removed is left to the validator', () => {
   const { folder } = openTempFolder();

@@ -10,6 +10,7 @@ import {
   groupsOfRole,
   PLATFORMS,
 } from '../../core/chat/platforms.ts';
+import { rolesGiving } from '../../core/people/roles.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
 import { mentionsOnPlatform, placeOfSetting, sharedPlaces } from '../../messages/places.ts';
 import { missingAlertChannelFindings } from '../missing-alert-channels.ts';
@@ -90,7 +91,8 @@ function loneApproverFindings({ people, policy, roles }: Config): DoctorFinding[
   const [only, ...others] = Object.entries(people);
   const hasRolesFromGroups = Object.values(roles).some((role) => groupsOfRole(role).length > 0);
   if (!only || others.length > 0 || hasRolesFromGroups || policy.preset === 'solo' || policy.directory) return [];
-  const [id, { name = id }] = only;
+  const [id, { name = id, roles: held }] = only;
+  if (policy.preset === 'lead' && held.some((role) => rolesGiving('admin', { roles }).has(role))) return [];
   return [
     {
       about: 'approvals',

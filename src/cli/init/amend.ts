@@ -1,6 +1,6 @@
 import { firstSetUpService, SERVICE_SETUPS } from './chat-services.ts';
 import { addPager, hasPagers } from './pager.ts';
-import { addColleague, mayChange, workAlone } from './people.ts';
+import { addColleague, leadStep, mayChange, workAlone } from './people.ts';
 import { clustersInDraft } from './proxmox-questions.ts';
 import type { ConfigDraft, InitStep, MeantCluster, Prompter } from './types.ts';
 
@@ -39,6 +39,12 @@ const amendmentsWith = ({ cluster, backupServer, secret }: MenuSteps): readonly 
   { label: 'cluster', hint: 'add another cluster or host', applies: () => true, run: cluster.run },
   { label: 'backup server', hint: 'add a Proxmox Backup Server', applies: () => true, run: backupServer.run },
   { label: 'secret', hint: 'replace a token or key', applies: () => true, run: secret.run },
+  {
+    label: 'lead',
+    hint: 'let admins confirm their own changes, and approve those of operators',
+    applies: (draft) => !leadStep.isDone(draft),
+    run: leadStep.run,
+  },
 ];
 
 export const amendStep = (steps: MenuSteps): InitStep => ({

@@ -61,6 +61,7 @@ export const initFlags = {
   'discord-person': { value: 'NAME', says: 'Name on Discord of the first admin.' },
   approver: { value: 'NAME', says: 'Name in the chat of somebody else who may approve changes.' },
   alone: { says: 'You confirm your own changes, since nobody else is there to approve them.' },
+  lead: { says: 'Admins confirm their own changes, and approve the risky ones of operators.' },
   colleague: { value: 'NAME', says: 'Name in the chat of somebody who may use the bot too.' },
   role: { value: 'viewer|requester|operator|admin', says: 'What that colleague may do. Default: viewer.' },
   wake: { says: 'Sends alerts to a pager, a phone or another chat as well. Typed again, it adds one more.' },

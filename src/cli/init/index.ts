@@ -19,7 +19,7 @@ import { heartbeatStep } from './heartbeat.ts';
 import { otherSecretsStep } from './missing-secrets.ts';
 import { longestAccessStep } from './optional-features.ts';
 import { addPagerStep } from './pager.ts';
-import { approverStep, colleagueStep } from './people.ts';
+import { approverStep, colleagueStep, leadStep } from './people.ts';
 import { createPrompter } from './prompter.ts';
 import { clustersInDraft, hasCluster } from './proxmox-questions.ts';
 import { revokeOldSecretsStep } from './replace/old-secrets.ts';
@@ -198,6 +198,7 @@ async function planSteps(run: InitRun, habitsStep: InitStep): Promise<InitStep[]
   const isApproverNamed = flags.approver !== undefined;
   if (canAsk || isApproverNamed || flags.alone !== undefined) steps.push(approverStep(isApproverNamed));
   if (flags.colleague !== undefined) steps.push(colleagueStep);
+  if (flags.lead) steps.push(leadStep);
   // A script gives the other secrets in the environment, and doctor names those that are missing.
   if (canAsk) steps.push(otherSecretsStep);
   return steps;

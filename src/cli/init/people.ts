@@ -51,8 +51,29 @@ export const approverStep = (isNamed: boolean): InitStep => ({
     if (person.id === NOBODY.id) return workAlone(prompter, draft);
     addPerson(draft, person, 'operator');
     prompter.say(`${person.name} may now ask for changes and approve yours.`);
+    // Whoever names the approver with a flag chooses the preset with one.
+    if (!isNamed) await offerLead(prompter, draft);
   },
 });
+
+export const leadStep: InitStep = {
+  name: 'lead',
+  heading: 'Approvals',
+  isDone: (draft) => !mayChange(draft) || draft.get(['policy', 'preset']) === 'lead',
+  run: async (prompter, draft) => void (await offerLead(prompter, draft)),
+};
+
+/** Resolves whether the preset `lead` was chosen. Otherwise the preset stays as it is. */
+export async function offerLead(prompter: Prompter, draft: ConfigDraft): Promise<boolean> {
+  prompter.say(
+    'With the preset lead, admins confirm their own changes, and approve the risky ones of operators. Whoever steals the chat account of an admin can then stop, overwrite and destroy guests, and give SSH access, all alone.',
+  );
+  const asks = 'Should admins confirm their own changes, without an approval?';
+  if (!(await prompter.confirm({ name: 'lead', asks, initial: false }))) return false;
+  draft.set(['policy', 'preset'], 'lead');
+  prompter.say('Admins now confirm their own changes. An operator’s change that can do harm needs an admin.');
+  return true;
+}
 
 export function workAlone(prompter: Prompter, draft: ConfigDraft): void {
   draft.set(['policy', 'preset'], 'solo');
@@ -92,6 +113,7 @@ export async function addColleague(prompter: Prompter, draft: ConfigDraft): Prom
   if (role === 'viewer' || role === 'requester' || draft.get(['policy', 'preset']) !== 'solo') return;
   const question = 'So far you confirm your own changes. Should it stay so, without approvals by each other?';
   if (await prompter.confirm({ name: 'alone', asks: question, initial: true })) return;
+  if (await offerLead(prompter, draft)) return;
   draft.set(['policy', 'preset'], 'team');
   prompter.say('Changes that can do harm now need the approval of a second person.');
 }
@@ -114,9 +136,8 @@ function isAlone(draft: ConfigDraft): boolean {
   const hasRolesFromGroups = roles.some((role) =>
     CHAT_SERVICES.some((service) => role?.[PLATFORMS[service].groupsSetting]),
   );
-  return (
-    Object.keys(peopleOf(draft)).length === 1 && !hasRolesFromGroups && preset !== 'solo' && directory === undefined
-  );
+  const needsOthers = preset !== 'solo' && preset !== 'lead';
+  return Object.keys(peopleOf(draft)).length === 1 && !hasRolesFromGroups && needsOthers && directory === undefined;
 }
 
 interface ColleagueQuestion extends Pick<NameQuestion<NamedChatEntity>, 'name' | 'asks' | 'help' | 'fits'> {

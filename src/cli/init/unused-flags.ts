@@ -218,6 +218,10 @@ const RULES: Readonly<Partial<Record<FlagName, FlagRule>>> = {
     isSo: (_, { draft }) => draft.get(['policy', 'preset']) === 'solo',
     counts: 'It counts where changes are allowed and only one person is listed.',
   },
+  lead: {
+    isSo: (_, { draft }) => draft.get(['policy', 'preset']) === 'lead',
+    counts: 'It counts where changes are allowed.',
+  },
   role: {
     isSo: async (typed, { draft, flags: { colleague } }) =>
       colleague !== undefined && ((await rolesOfPerson(colleague, draft)) ?? []).includes(typed.toLowerCase()),

@@ -108,6 +108,16 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
     file: 'test/attacks/alone.attack.test.ts',
     test: 'keeping lost changes spares nothing else',
   },
+  {
+    claim: 'an operator’s other risky changes need an admin',
+    file: 'test/attacks/lead.attack.test.ts',
+    test: 'two operators together stop no guest without an admin',
+  },
+  {
+    claim: 'but ends access only as under `team`',
+    file: 'test/attacks/lead.attack.test.ts',
+    test: 'does not lock a colleague out alone',
+  },
   { claim: 'A lack of approvers does not let', file: 'test/attacks/alone.attack.test.ts', test: 'an emptied group' },
   {
     claim: 'A requester changes nothing without',

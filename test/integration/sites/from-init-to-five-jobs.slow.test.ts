@@ -191,6 +191,7 @@ test.each([
       ...chat.questions,
       ['Chat wakes nobody at night.', ''],
       ['Who else may approve changes?', 'oscar'],
+      ['Should admins confirm their own changes', ''],
       ['Through which node do people log in to guests?', ''],
       ['Which of these do you allow?', ''],
       // The stand-in for pveum changes nothing. test/system/life-cycle has one that does.
@@ -272,6 +273,7 @@ test('after init, a rollback, a log, SSH access to a VM and a drain need no seco
     ...chat.questions,
     ['Chat wakes nobody at night.', ''],
     ['Who else may approve changes?', 'oscar'],
+    ['Should admins confirm their own changes', ''],
     ['Through which node do people log in', ''],
     ['Which of these do you allow?', 'all'],
     ['Run it as root on', 'yes'],

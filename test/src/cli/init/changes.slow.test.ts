@@ -21,6 +21,7 @@ test('init --changes lets a read-only bot change things, and init --ssh adds its
   await changes.answers('Paste the last line', simulator.token('bascule@pve!operate'));
   await changes.sees('People may now ask for changes on off.');
   await changes.answers('Who else may approve changes?', 'Oscar');
+  await changes.answers('Should admins confirm their own changes', '');
   await changes.answers('Test the backups at night?', '');
   await changes.answers('Set up a second factor for alice now?', 'n');
   await changes.sees('pveum user token remove bascule@pve watch');
@@ -85,6 +86,7 @@ test('the nodes of a watching bot allow only monitoring, and init --changes offe
   await changes.answers('Run it as root on', 'no');
   await changes.answers('Paste the last line', simulator.token('bascule@pve!operate'));
   await changes.answers('Who else may approve changes?', 'Oscar');
+  await changes.answers('Should admins confirm their own changes', '');
   await changes.answers('Which of these do you allow?', 'none');
   await changes.sees('be root in all unprivileged containers');
   await changes.answers('Run it as root on ovh1, ovh2, ovh3, ovh4?', 'no');

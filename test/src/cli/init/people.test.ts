@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { chatStep } from '../../../../src/cli/init/chat.ts';
-import { addPerson, approverStep } from '../../../../src/cli/init/people.ts';
+import { addPerson, approverStep, leadStep } from '../../../../src/cli/init/people.ts';
 import { openConversation } from './conversation.ts';
 import { openSlackConversation } from './slack-conversation.ts';
 
@@ -10,7 +10,7 @@ test('init asks who else may approve changes, and nobody or --alone chooses the 
   const config = terminal.draft();
   const step = approverStep(false);
   expect(step.isDone(config)).toBe(false);
-  const shown = await terminal.runs(step, { alone: false, approver: ['alice.martin', 'alicia.jones'] });
+  const shown = await terminal.runs(step, { alone: false, approver: ['alice.martin', 'alicia.jones'], lead: false });
   expect(shown).toContain('Alice Martin is listed already. Name somebody else.');
   expect(shown).toContain('Alicia Jones may now ask for changes and approve yours.');
   const draft = terminal.draft();
@@ -20,6 +20,9 @@ test('init asks who else may approve changes, and nobody or --alone chooses the 
     roles: ['operator'],
   });
   expect(step.isDone(draft)).toBe(true);
+  expect(draft.get(['policy'])).toBeUndefined();
+  expect(await terminal.runs(leadStep, { lead: true }, draft)).toContain('steals the chat account of an admin');
+  expect(draft.get(['policy'])).toEqual({ preset: 'lead' });
   for (const alone of [true, false]) {
     await terminal.runs(step, { alone, approver: 'nobody' }, config);
     expect(config.get(['policy'])).toEqual({ preset: 'solo' });
