@@ -140,6 +140,8 @@ function fixedVerbHint([tool = '', verb = '']: readonly string[]): AliasTranslat
 
 const NO_SHELL = cardText`guests have no shell here: use your own ssh, ${asCode('{root}ssh grant')} gives access`;
 
+const LINK_TO_CONSOLE = cardText`${asCode('{root}console')} links to the console of a guest in Proxmox`;
+
 const MOVE_DISK = cardText`${asCode('{root}disk move')} moves a disk to another storage, ${asCode('{root}disk list')} shows the disks of a guest`;
 
 const GUEST_HINTS: Readonly<Record<string, CardText | undefined>> = Object.assign(Object.create(null), {
@@ -148,8 +150,8 @@ const GUEST_HINTS: Readonly<Record<string, CardText | undefined>> = Object.assig
   exec: cardText`${NO_SHELL}; ${asCode('{root}service restart')} restarts a service`,
   push: NO_SHELL,
   pull: cardText`${asCode('{root}file show vmid:… path:/etc/hosts')} shows a file, ${asCode('{root}file restore')} restores an older version`,
-  console: NO_SHELL,
-  terminal: NO_SHELL,
+  console: LINK_TO_CONSOLE,
+  terminal: LINK_TO_CONSOLE,
   reset: cardText`${asCode('{root}vm reboot')} restarts it cleanly, ${asCode('{root}vm stop')} forces it off: unsaved data is lost`,
   move: cardText`${asCode('{root}ct migrate')}, ${asCode('{root}vm migrate')} move a guest to another node`,
   'move-volume': MOVE_DISK,

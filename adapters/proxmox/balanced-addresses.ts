@@ -70,7 +70,7 @@ function isManagerWithoutQuorum(data: unknown): boolean {
 }
 
 /** Reads an answer of `/cluster/status`, in which the node that answers marks its own row as `local`. */
-function nodeRowsOf(answer: ApiResponse | undefined): readonly ClusterStatusRow[] {
+export function nodeRowsOf(answer: ApiResponse | undefined): readonly ClusterStatusRow[] {
   const rows = dataOf(answer);
   if (!Array.isArray(rows)) return [];
   return rows.flatMap((row) => ClusterStatusRow.safeParse(row).data ?? []).filter(({ type }) => type === 'node');

@@ -8,6 +8,7 @@ export function historySamplesFrom(rows: z.output<typeof schema.RrdAnswer>): rea
     at: row.time,
     cpu: row.cpu,
     cores: row.maxcpu,
+    ioDelay: row.iowait,
     memoryUsed: row.mem ?? row.memused,
     memoryTotal: row.maxmem ?? row.memtotal,
     // Proxmox writes 0 where it cannot look into the disk, and no file system is that empty.

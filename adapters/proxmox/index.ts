@@ -39,6 +39,7 @@ export function connectProxmox(options: ProxmoxOptions): ClusterConnection {
     observeAllNodes: (endpoint) => rawReader.observeAllNodes(endpoint),
     balancedAddresses: (which) => rawReader.balancedAddresses(which),
     answersAnywhere: () => answersAnywhere(client),
+    addressOf: (node) => rawReader.addressOf(node),
     gate: client.gate,
     whyLeaveAgentAlone: (node, vmid) => client.whyLeaveAgentAlone(node, vmid),
     writer: new ProxmoxWriter(client, options.clock, { ...DEFAULT_TASK_POLLING, ...options.patience }),

@@ -1,12 +1,14 @@
 import type { Observation } from '../../src/core/alerts/news.ts';
 import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Clock } from '../../src/core/clock.ts';
+import type { ClusterStatusRow } from '../../src/core/pve/answers/cluster.ts';
 import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
-import { BalancedAddresses, respondentOf } from './balanced-addresses.ts';
+import { BalancedAddresses, nodeRowsOf, respondentOf } from './balanced-addresses.ts';
 import type { AnswerOrError, ProxmoxClient } from './client.ts';
 import { readParameterErrors, refusalMessage } from './errors.ts';
 import type { ApiResponse } from './http.ts';
 import { deniesQuorum, withCurrentQuorum } from './quorum.ts';
+import { isAddressOf } from './still-answers.ts';
 
 /** If monitoring waits longer than this for one node, it misses what happens to the others. */
 const TIMEOUT_MS = 8_000;
@@ -26,10 +28,21 @@ export class RawReader {
   readonly #balanced = new BalancedAddresses();
   #freeTurns = MAX_NODE_QUESTIONS;
   readonly #waiting: (() => void)[] = [];
+  /** The nodes as the last status of the cluster listed them. */
+  #nodes: readonly ClusterStatusRow[] = [];
 
   constructor(client: Pick<ProxmoxClient, 'name' | 'raw' | 'urls' | 'nodeNames' | 'prefer'>, clock: Clock) {
     this.#client = client;
     this.#clock = clock;
+  }
+
+  /** Every node serves the whole cluster, so the one that answered last stands in for one that is down or unknown. */
+  addressOf(node: string): string | undefined {
+    const { nodeNames, urls } = this.#client;
+    const { ip, online = true } = this.#nodes.find(({ name }) => name === node) ?? {};
+    const isOwn = (url: string) =>
+      nodeNames.has(url) ? nodeNames.get(url) === node : isAddressOf(new URL(url).hostname, node, ip);
+    return (online ? urls.find(isOwn) : undefined) ?? urls[0];
   }
 
   async look(endpoint: string, { not = [] }: { readonly not?: readonly string[] } = {}): Promise<Observation> {
@@ -127,13 +140,15 @@ export class RawReader {
    */
   async #nodeAt(url: string, endpoint: string, answer: ApiResponse): Promise<string> {
     if (endpoint === '/cluster/status') {
+      const nodes = nodeRowsOf(answer);
+      if (nodes.length > 0) this.#nodes = nodes;
       const name = localNode(answer);
       if (name !== undefined) this.#client.nodeNames.set(url, name);
     }
     const known = this.#client.nodeNames.get(url);
     if (known !== undefined) return known;
     const asked = await this.#askOnly(url, apiReads.clusterStatus());
-    const node = asked.answer && localNode(asked.answer);
+    const node = localNode(asked.answer);
     if (node !== undefined) this.#client.nodeNames.set(url, node);
     return node ?? hostOf(url);
   }

@@ -104,6 +104,7 @@ function chartsOf(samples: readonly LoadSample[]): readonly ChartWithSummary[] {
     { title: processor, unit: 'fraction', limit: 1, curves: [curve('cpu')] },
     { title: 'Memory', unit: 'bytes', limit: largest('memoryTotal'), curves: [curve('memoryUsed')] },
   ];
+  if (isRecorded('ioDelay')) charts.push({ title: 'IO delay', unit: 'fraction', limit: 1, curves: [curve('ioDelay')] });
   if (isRecorded('diskUsed'))
     charts.push({
       title: 'Root disk',

@@ -1,6 +1,7 @@
+import { DAY, MINUTE } from '../../src/core/basics/time-units.ts';
 import { SCHEDULED_SNAPSHOT_NAME } from '../../src/core/site/house-rules.ts';
 import { AUTOSNAP_NAME } from '../guest/snapshots.ts';
-import { defineOption, type OptionReading, quoteTyped } from './define.ts';
+import { defineOption, durationReader, type OptionReading, quoteTyped } from './define.ts';
 
 /** Proxmox reads the name as a pve-configid, in which upper and lower case differ. */
 function readSnapshot(text: string): OptionReading<string> {
@@ -45,3 +46,10 @@ export function readRemark(text: string): { value: string } | { problem: string 
   if (/bascule:/i.test(text)) return { problem: 'the text contains "bascule:", the mark of what the bot created' };
   return { value: text };
 }
+
+export const olderThanOption = defineOption({
+  summary: 'Only snapshots that are older than this',
+  example: 'older:7d',
+  takes: 'words',
+  read: durationReader(MINUTE, 3650 * DAY),
+});

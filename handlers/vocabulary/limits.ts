@@ -21,7 +21,7 @@ const NODE_SERVICES = cardText`Bascule does not restart the services of a node. 
 export const LIMITS: Vocabulary['limits'] = [
   limit('firewall|iptables, open|block|close port, block|ban|unblock {address}', asInHelp('firewall')),
   limit('iso', asInHelp('iso')),
-  limit('console|terminal|vnc|exec|bash, CT|VM enter, ssh|shell {node}', cardText`Bascule has no shell or console. Use your own ssh: ${asCode('{root}ssh grant')} gives access to a guest.`),
+  limit('terminal|exec|bash, CT|VM enter, ssh|shell|console {node}', cardText`Bascule has no shell or console of its own. ${asCode('{root}ssh grant')} gives SSH access to a guest, and ${asCode('{root}console')} links to its console in Proxmox.`),
   limit('CHANGE|reset|forgot password, passwd', cardText`Bascule does not change passwords. ${asCode('{root}ssh grant')} gives access with a key.`),
   limit('UPDATE|install {guest}, UPDATE CT|VM|guest', 'Bascule updates nodes, but installs nothing inside guests. Use your own ssh, or a script of your site.'),
   limit('vmstate, SNAPSHOT MEMORY', cardText`Bascule takes snapshots without the memory, with ${asCode('{root}snapshot create')}. To include it, in Proxmox: the VM → Snapshots.`),

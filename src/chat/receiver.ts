@@ -37,6 +37,7 @@ import { CommandDispatcher } from './dispatch/dispatch.ts';
 import { HandlerContexts } from './dispatch/handler-contexts.ts';
 import { type ButtonCommand, type ButtonMeaning, ChatForms } from './forms/forms.ts';
 import { asIfTyped, Guesses } from './guesses/guesses.ts';
+import { withLinkToNamedGuest } from './refusals/guest-link.ts';
 import { EventLoopQueue, type RateLimitKind, RateLimits } from './refusals/rate-limits.ts';
 import { deliveryId, refusalRecord } from './refusals/refusals.ts';
 import { chooseCluster } from './targets/choose-cluster.ts';
@@ -84,10 +85,12 @@ export class ChatReceiver implements ChatListener {
     // After a guess, this stands for the line that is answered.
     let answered = ask;
     let parsed: ParsedCommand | undefined;
+    let asker: Person | undefined;
     const work = async () => {
       if (!(await this.#admit('commands', ask))) return;
       const root = commandPrefixAt(ask.place, this.#parts.config);
       const { person, doubt } = await this.#parts.people.identify(ask.actor);
+      asker = person;
       const run = async (command: ParsedCommand) => {
         const meant = await this.#auditIfUnclear(ask, person, () => this.#chooseCluster(command, person, ask));
         about = meant.parsed.command.needsCluster === false ? undefined : meant.cluster;
@@ -113,7 +116,7 @@ export class ChatReceiver implements ChatListener {
     };
     const reply = (card: Card) =>
       this.#replyFitted(
-        this.#namingCluster(answered, about).reply,
+        this.#linkingGuest(this.#namingCluster(answered, about), asker, about),
         about,
         keepingSetTime(card, parsed?.options, ask.place, this.#parts),
       );
@@ -124,6 +127,7 @@ export class ChatReceiver implements ChatListener {
 
   async click(click: ButtonClick): Promise<void> {
     let meaning: ButtonMeaning | undefined;
+    let asker: Person | undefined;
     let about: string | undefined;
     const work = async () => {
       if (!(await this.#admit('clicks', click))) return;
@@ -133,6 +137,7 @@ export class ChatReceiver implements ChatListener {
         return;
       }
       const { person, doubt } = await this.#parts.people.identify(click.actor);
+      asker = person;
       meaning = await this.#forms.meaningOf(click);
       if ('command' in meaning) {
         about = meaning.offer?.cluster;
@@ -152,7 +157,11 @@ export class ChatReceiver implements ChatListener {
     };
     const withTime = (card: Card) =>
       meaning && 'command' in meaning ? keepingSetTime(card, meaning.options, click.place, this.#parts) : card;
-    const reply = (card: Card) => this.#replyFitted(this.#namingCluster(click, about).reply, about, withTime(card));
+    const reply = (card: Card) => {
+      const input = meaning && 'command' in meaning ? meaning : { text: '' };
+      const answered = { ...this.#namingCluster(click, about), input };
+      return this.#replyFitted(this.#linkingGuest(answered, asker, about), about, withTime(card));
+    };
     await this.#replyToErrors(reply, work, retryButtons);
   }
 
@@ -162,6 +171,16 @@ export class ChatReceiver implements ChatListener {
     const { config, setups } = this.#parts;
     const root = commandPrefixAt(ask.place, config);
     return { ...ask, reply: (card: Card, key?: string) => ask.reply(setups.nameCluster(cluster, card, root), key) };
+  }
+
+  /** Returns the way to reply with a refusal, which may send the person to Proxmox for a guest. */
+  #linkingGuest(
+    { input, place, reply }: Pick<IncomingCommand, 'input' | 'place' | 'reply'>,
+    person: Person | undefined,
+    cluster: string | undefined,
+  ): IncomingCommand['reply'] {
+    if (!person) return reply;
+    return async (card) => reply(await withLinkToNamedGuest(card, { person, place, input, cluster }, this.#parts));
   }
 
   /** The next step of a failure must not start a node that must stay off, nor be a command that this set-up refuses. */

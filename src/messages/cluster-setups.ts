@@ -2,6 +2,7 @@ import { botMachine } from '../config/bot-home.ts';
 import type { Config } from '../config/schema.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Card } from '../core/chat/card.ts';
+import { withProxmoxUrls } from '../core/chat/proxmox-links.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection, ClusterReader } from '../core/cluster/cluster.ts';
 import type { ByHandFacts, ByHandGuest } from '../core/commands/by-hand.ts';
@@ -25,7 +26,7 @@ import {
 
 export interface ClusterSetupsParts {
   readonly config: Pick<Config, 'clusters' | 'readonly'>;
-  readonly clusters: ReadonlyMap<string, Pick<ClusterConnection, 'reader'>>;
+  readonly clusters: ReadonlyMap<string, Pick<ClusterConnection, 'reader' | 'addressOf'>>;
   /** The bot has SSH access to these clusters. */
   readonly ssh: ReadonlyMap<string, { readonly reader: Pick<NodeReader, 'hello'> }>;
   readonly commands: ReadonlyMap<string, Command>;
@@ -83,11 +84,20 @@ export class ClusterSetups {
   /** Rewrites a card for what the bot can do at that cluster. It never fails: an alert must not be lost over its buttons. */
   async fit<C extends CardWithOffers>(cluster: string, card: C): Promise<C> {
     try {
-      return this.#withClusterInCommands(cluster, await this.#fit(cluster, card));
+      return this.withLinks(cluster, this.#withClusterInCommands(cluster, await this.#fit(cluster, card)));
     } catch (error) {
       this.#parts.log.error({ cluster, error: String(error) }, 'a card is shown as for a bot that can do everything');
       return card;
     }
+  }
+
+  /** Gives the card's links into Proxmox their addresses. */
+  withLinks<C extends Card>(cluster: string, card: C): C {
+    const { clusters, config } = this.#parts;
+    return withProxmoxUrls(
+      card,
+      (node) => config.clusters[cluster]?.webUrl ?? clusters.get(cluster)?.addressOf?.(node),
+    );
   }
 
   /** Where there are several clusters, the card of a command names its own, and so do the commands that it suggests. */

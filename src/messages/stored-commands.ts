@@ -21,7 +21,7 @@ export function markCommands(text: CardText, root: string, find: FindCommand): C
 
 /** A guest or node may be the value of a command before it, so it joins the words around it. Quotes are not searched. */
 function asSearched(part: CardTextPart): CardTextPart {
-  if (typeof part === 'string' || 'at' in part || 'to' in part) return part;
+  if (typeof part === 'string' || 'at' in part || 'to' in part || 'opens' in part) return part;
   return isQuote(part) || 'isBold' in part || 'isCode' in part || 'isPlanFile' in part ? part : part.says;
 }
 

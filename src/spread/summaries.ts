@@ -2,6 +2,7 @@ import type { Outcome } from '../core/alerts/outcome.ts';
 import { readStoredReport } from '../core/alerts/stored-news.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Clock } from '../core/clock.ts';
+import type { GuestTraffic } from '../core/cluster/guest-traffic.ts';
 import type { LastSeenCluster, LastSeenGuest } from '../core/cluster/last-seen.ts';
 import type { BotMembership } from '../core/store/spread.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
@@ -30,6 +31,7 @@ interface Pulse {
   readonly lastSeen?: Omit<LastSeenCluster, 'guests'>;
   readonly exceptions?: ReturnType<MonitoringFacts['exceptions']>;
   readonly isSilent?: boolean;
+  readonly traffic?: readonly GuestTraffic[];
   /** The good outcomes of guests are many and seldom change, so they are with the guests instead. */
   readonly outcomes?: ReturnType<MonitoringFacts['outcomes']>;
 }
@@ -94,9 +96,19 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
     lastSeen: seen && withoutGuests(seen),
     exceptions: facts.exceptions(cluster),
     isSilent: facts.isSilent(cluster),
+    traffic: heaviest(poller.traffic(cluster)),
     outcomes: outcomes && { ...outcomes, all: byGuest.get(undefined) ?? [] },
   };
   return { pulse: JSON.stringify(pulse), guests: JSON.stringify(guests) };
+}
+
+/** A pulse is written every few seconds, so in a large cluster the rates of the quiet guests stay unknown. */
+const MOST_RATES = 200;
+
+function heaviest(all: readonly GuestTraffic[]): readonly GuestTraffic[] {
+  const leaders = (measure: 'disk' | 'network') =>
+    all.toSorted((a, b) => (b[measure] ?? 0) - (a[measure] ?? 0)).slice(0, MOST_RATES);
+  return [...new Set([...leaders('disk'), ...leaders('network')])];
 }
 
 const withoutGuests = ({ guests: _, ...rest }: LastSeenCluster): Pulse['lastSeen'] => rest;
@@ -137,6 +149,7 @@ export class ClusterSummaries {
     exceptions: (cluster) => this.#byCluster.get(cluster)?.pulse.exceptions ?? [],
     lastSeen: (cluster) => lastSeenOf(this.#byCluster.get(cluster)),
     isSilent: (cluster) => this.#byCluster.get(cluster)?.pulse.isSilent === true,
+    traffic: (cluster) => this.#byCluster.get(cluster)?.pulse.traffic ?? [],
   };
 
   constructor(clock: Pick<Clock, 'now'>) {

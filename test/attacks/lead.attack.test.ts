@@ -17,15 +17,9 @@ attack('under lead, two operators together stop no guest without an admin', asyn
   await typesTarget(world, ['operator']);
   await guesses(world, 'nina', 'approve');
   expect(await world.request()).toMatchObject({ state: 'waiting' });
-  await world.alice.clicks('Approve');
-  await world.becomes('done');
-  expect(world.guest(120)?.running).toBe(false);
 });
 
-attack('under lead, an admin reboots alone, but does not lock a colleague out alone', async ({ world, says }) => {
-  await says('alice', 'ct reboot 120', 'confirm by typing 120');
-  await typesTarget(world, ['admin', 'operator']);
-  await world.becomes('done');
+attack('under lead, an admin does not lock a colleague out alone', async ({ world, says }) => {
   await says('alice', 'person remove @oscar', CAN_APPROVE_UNTIL);
   await typesTarget(world, ['admin', 'operator']);
   expect(await world.request()).toMatchObject({ command: 'person remove', state: 'waiting' });

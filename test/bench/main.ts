@@ -6,6 +6,7 @@ import { whyNoRealNode } from '../system/node/real-node.ts';
 import { discordAck, slackHttp, slackSocket } from './acks.ts';
 import { openCluster } from './bots.ts';
 import { callRows } from './calls.ts';
+import { dailyWorkRows } from './daily-work.ts';
 import { type Duel, type Sides, WIDTH } from './duel.ts';
 import { firstLook, watching } from './estates.ts';
 import { benchFiles } from './files.ts';
@@ -44,6 +45,7 @@ const parts = {
   watching: () => watching(folder, quick),
   requests: requestRows,
   calls: callRows,
+  'daily-work': () => dailyWorkRows(),
   'first-look': () => firstLook(folder, quick),
   openssh,
   files,

@@ -17,7 +17,7 @@ import { type Row, table } from './table.ts';
  * `several 100` compares plans for so many guests with those for one.
  */
 
-const ANSWER_MS = 200;
+export const ANSWER_MS = 200;
 
 /** A line for each kind of plan that the demo's cluster allows as it starts. Lists are taken from their examples. */
 const PLANS = [
@@ -234,7 +234,7 @@ export async function roundTripRows(): Promise<Row[]> {
 }
 
 /** A question belongs to the trip after the latest one whose answer it could have waited for. */
-function byTrip(asked: readonly SeenRequest[]): readonly (readonly SeenRequest[])[] {
+export function byTrip(asked: readonly SeenRequest[]): readonly (readonly SeenRequest[])[] {
   const trips: SeenRequest[][] = [];
   for (const request of asked) {
     const after = trips.findLastIndex((trip) => trip.some(({ at }) => at + ANSWER_MS - 5 <= request.at));

@@ -118,7 +118,7 @@ describe('help', () => {
 });
 
 test.each([
-  ['top', 'node list'],
+  ['uptime', 'node list'],
   ['df', 'storage space'],
   ['ls', 'list'],
 ])('help for the habit %s names %s first', async (command, label) => {

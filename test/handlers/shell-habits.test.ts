@@ -58,7 +58,6 @@ const same: Readonly<Record<string, string>> = {
   'df -h': 'storage space',
   'ls': 'list',
   'ls ovh1': 'list node:ovh1',
-  'top': 'node list',
   'pvesh get /cluster/backup': 'backup jobs',
   'pvenode task list': 'task list',
   'pvenode task list --errors': 'task list failed:yes',

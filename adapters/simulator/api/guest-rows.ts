@@ -76,13 +76,19 @@ function usageOf(guest: SimulatedGuest, now: number) {
     uptime: 0,
   };
   if (!guest.running) return stopped;
+  const uptime = Math.max(1, Math.floor(toSeconds(now - (guest.startedAt ?? now))));
+  // These four are totals since the guest's start.
+  const { disk = (guest.vmid % 7) * 4096, network = (guest.vmid % 11) * 1024 } = guest.bytesPerSecond ?? {};
+  const half = (rate: number) => Math.floor((rate * uptime) / 2);
   return {
     ...stopped,
     cpu: ((guest.vmid * 7919) % 97) / 1000,
     mem: Math.floor(maxmem / 4),
-    netin: 1462,
-    netout: 936,
-    uptime: Math.max(1, Math.floor(toSeconds(now - (guest.startedAt ?? now)))),
+    diskread: half(disk),
+    diskwrite: half(disk),
+    netin: 1462 + half(network),
+    netout: 936 + half(network),
+    uptime,
   };
 }
 

@@ -58,6 +58,8 @@ export interface SimulatedGuest {
   unreported?: boolean;
   /** By the key of a disk, the bytes that are used inside it. */
   filled?: Record<string, number>;
+  /** What it has moved on average since its start. By default that is a little, and depends on its number. */
+  bytesPerSecond?: { disk?: number; network?: number };
   /** Its guest agent is configured, and does not answer. */
   isAgentSilent?: boolean;
   /** Its file systems were frozen and never thawed. A stop ends that. */

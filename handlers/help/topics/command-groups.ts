@@ -1,6 +1,6 @@
 /** The groups of `help all`, in their order. A command stands in the first that matches its name. */
 export const TASKS: readonly (readonly [task: string, commands: RegExp])[] = [
-  ['See how things are', /^((ct |vm )?(list|show)|cluster|quorum|storage|system|task)\b/],
+  ['See how things are', /^((ct |vm )?(list|show)|cluster|quorum|storage|system|task|top|console)\b/],
   ['Handle alerts', /^alert /],
   ['Start, stop and move', /^(start|shutdown|stop|reboot|migrate|service|script)\b/],
   ['Create and change guests', /^(ct|vm|clone|resize|rename|set|disk|(un)?protect|unlock|destroy|rules|proxy)\b/],

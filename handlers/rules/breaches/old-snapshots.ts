@@ -3,9 +3,7 @@ import type { Guest, Snapshot } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import type { Defaults } from '../../../src/core/site/house-rules.ts';
 import { countOf } from '../../../src/core/text/format.ts';
-import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
-import { attempt } from '../../cluster/reading/attempt.ts';
-import { AUTOSNAP_NAME } from '../../guest/snapshots.ts';
+import { AUTOSNAP_NAME, readSnapshotsOfEach } from '../../guest/snapshots.ts';
 import { snapshotKeptUntil, snapshotRetentionOf } from '../../snapshot/schedule/retention.ts';
 
 /** This file finds forgotten snapshots: those that are older than `house.maxSnapshotAge`, and that nothing will delete. */
@@ -24,27 +22,24 @@ export interface OldSnapshotsReport {
 }
 
 /**
- * It takes one request for each guest, since Proxmox has no list for the whole cluster. A configuration without `parent`
- * does not spare it: after a rollback, deleting that snapshot leaves the newer ones on a branch of their own.
+ * Every guest is asked, also one whose configuration has no `parent`: after a rollback, deleting that snapshot leaves the
+ * newer ones on a branch of their own.
  */
 export async function findOldSnapshots(
   guests: readonly Guest[],
   { reader, defaults, clock }: Pick<ReadContext, 'reader' | 'defaults' | 'clock'>,
 ): Promise<OldSnapshotsReport> {
-  const answers = await mapWithLimit(guests, async (guest) => ({
-    guest,
-    answer: await attempt(() => reader.snapshots(guest)),
-  }));
+  const answers = await readSnapshotsOfEach(guests, reader);
   const now = toSeconds(clock.now());
   const byGuest = new Map<number, readonly OldSnapshot[]>();
   const unread: number[] = [];
   const undated: number[] = [];
-  for (const { guest, answer } of answers) {
-    if ('failed' in answer) {
+  for (const { guest, snapshots } of answers) {
+    if (!snapshots) {
       unread.push(guest.vmid);
       continue;
     }
-    const unmanaged = answer.value.all.filter((snapshot) => !isManaged(snapshot, guest, defaults));
+    const unmanaged = snapshots.filter((snapshot) => !isManaged(snapshot, guest, defaults));
     if (unmanaged.some(({ at }) => at === 0)) undated.push(guest.vmid);
     const old = unmanaged.filter(({ at }) => at > 0 && now - at > defaults.maxSnapshotAge);
     byGuest.set(

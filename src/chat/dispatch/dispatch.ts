@@ -14,6 +14,7 @@ import { withWaitingNote } from '../answers/waiting-note.ts';
 import { FailedWithButtons, keepingSetTime, storeRefusalButtons } from '../buttons/offer-buttons.ts';
 import type { ChatParts } from '../dependencies.ts';
 import { assertRolesKnownUnlessStopping } from '../refusals/command-guards.ts';
+import { withLinkToNamedGuest } from '../refusals/guest-link.ts';
 import type { RateLimits } from '../refusals/rate-limits.ts';
 import { obstacleToCommand, refusalForSetup } from '../refusals/setup-refusal.ts';
 import { needsLookUp, toLongForm } from '../targets/long-form.ts';
@@ -108,7 +109,8 @@ export class CommandDispatcher {
     const asked = { parsed, cluster, person, place: ask.place };
     const obstacle = await obstacleToCommand(asked, this.#parts);
     if (!obstacle) return false;
-    const card = await refusalForSetup(asked, obstacle, this.#parts);
+    const refusal = await refusalForSetup(asked, obstacle, this.#parts);
+    const card = await withLinkToNamedGuest(refusal, { ...asked, input: ask.input }, this.#parts);
     await auditNotRun(invocation, 'refused', { why: obstacle.reasons.join(' '), by: '' }, this.#parts);
     await ask.reply(applyOrdersToCard(card, await nodeOrdersFor(invocation, this.#parts)));
     return true;

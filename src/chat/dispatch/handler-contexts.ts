@@ -228,6 +228,7 @@ export class HandlerContexts {
       kept,
       alerts: this.alerts(person, place),
       usesHa: () => this.#parts.memories.lastSeen(cluster ?? '')?.usesHa,
+      traffic: () => this.#parts.memories.traffic?.(cluster ?? '') ?? [],
       monitoring: monitoringSettingsOf(config.clusters[cluster ?? '']),
       get readOnlyHolds() {
         return [...readOnly.holds, ...changeHold.holds].filter(

@@ -77,7 +77,7 @@ export interface CardDecision {
 
 /** Plain words, or words with typed parts between them. The template tag in core/text builds one. */
 export type CardText = string | readonly CardTextPart[];
-export type CardTextPart = string | CardTime | CardLink | CardName | CardBold;
+export type CardTextPart = string | CardTime | CardLink | CardProxmoxLink | CardName | CardBold;
 
 /** Words that stand for something. They are drawn as plain words, and rules read their other fields. */
 export type CardName =
@@ -210,6 +210,15 @@ export interface CardLink {
   readonly says: string;
   readonly to: { readonly request: string } | { readonly alert: string };
   /** It is filled in when the card leaves the bot, and is never taken from a text. */
+  readonly url?: string;
+}
+
+/** Words that link to a guest in Proxmox's web interface. Without a `url`, they are plain words. */
+export interface CardProxmoxLink {
+  readonly says: string;
+  readonly vmids: readonly [number];
+  readonly opens: { readonly page: 'guest' | 'console'; readonly type: 'lxc' | 'qemu'; readonly node: string };
+  /** It is filled in from the config of the card's cluster, and is never taken from a text. */
   readonly url?: string;
 }
 

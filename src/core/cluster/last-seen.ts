@@ -1,4 +1,5 @@
 import type { Guest, GuestType, Node } from './cluster.ts';
+import type { GuestTraffic } from './guest-traffic.ts';
 
 /** A cluster as monitoring last saw it. It is for finding guests and for cards: no check of a plan rests on it. */
 export interface LastSeenCluster {
@@ -52,4 +53,6 @@ export interface ClusterMemories {
   readonly lastSeen: (cluster: string) => LastSeenCluster | undefined;
   /** Whether the latest poll got no answer from any node. */
   readonly isSilent: (cluster: string) => boolean;
+  /** The rates of the guests that ran during the last two polls. */
+  readonly traffic?: (cluster: string) => readonly GuestTraffic[];
 }

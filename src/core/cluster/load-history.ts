@@ -10,6 +10,8 @@ export interface LoadSample {
   /** A fraction of all its cores. */
   readonly cpu?: number;
   readonly cores?: number;
+  /** The fraction of their time that the processors of a node wait for disks. */
+  readonly ioDelay?: number;
   /** These four are bytes. The disk is the root disk, and is unknown for a VM. */
   readonly memoryUsed?: number;
   readonly memoryTotal?: number;

@@ -8,6 +8,7 @@ import { MISSING_MOUNTS_KEY } from '../../core/alerts/outcome.ts';
 import { labelOfAlert } from '../../core/alerts/survival-text.ts';
 import { asText } from '../../core/basics/json.ts';
 import type { Card, CardText, Table } from '../../core/chat/card.ts';
+import { withoutProxmoxLinks } from '../../core/chat/proxmox-links.ts';
 import { describeSubject } from '../../core/cluster/hung-reads.ts';
 import { cardTextAsString } from '../../core/text/card-text.ts';
 import { listFirstNames } from '../../core/text/format.ts';
@@ -177,7 +178,8 @@ function nextSteps(open: readonly News[]): { lines: CardText[]; code: string[] |
     waiting.push(...steps.splice(MAX_STEPS_ALIKE).flat());
     for (const sharing of steps) {
       const label = sharing.length === members.length ? undefined : `Next for ${listSubjects(sharing)}: `;
-      lines.push(...adviceLines(sharing[0]?.advice, label));
+      const step = adviceLines(sharing[0]?.advice, label);
+      lines.push(...(sharing.length > 1 ? step.map(withoutProxmoxLinks) : step));
       for (const block of sharing.slice(0, MAX_STEPS_ALIKE).flatMap((news) => shellBlock([news]) ?? []))
         code.add(block);
     }

@@ -162,6 +162,7 @@ export interface Around {
   readonly memories?: Readonly<Record<string, unknown>>;
   readonly alerts?: AlertReader;
   readonly monitoring?: ReadContext['monitoring'];
+  readonly traffic?: ReturnType<NonNullable<ReadContext['traffic']>>;
   readonly people?: Awaited<ReturnType<PlanContext['people']>>;
   readonly factors?: Readonly<Record<string, Enrolment>>;
   readonly removal?: KeptRecord;
@@ -290,6 +291,7 @@ export async function answerOf(
     kept: around.kept ?? noBooks,
     alerts: around.alerts ?? noAlerts,
     monitoring: around.monitoring,
+    traffic: () => around.traffic ?? [],
     asker: around.asker ?? alice,
     clock,
     root: '/pve ',

@@ -25,6 +25,10 @@ export const GuestResource = z.object({
   maxmem: maybe(num),
   disk: maybe(num),
   maxdisk: maybe(num),
+  diskread: maybe(num),
+  diskwrite: maybe(num),
+  netin: maybe(num),
+  netout: maybe(num),
 });
 export type GuestResource = z.output<typeof GuestResource>;
 

@@ -55,7 +55,8 @@ test('a danger is said once, with the guests that it concerns, before the order 
 });
 
 test('many guests on several nodes are listed once, and their nodes stand under Details', async () => {
-  const { lines, details } = cardOf(await severalGuests('snapshot create', mixed(9, 'web')).together());
+  const guests = mixed(9, 'web').map((guest) => ({ ...guest, tags: [] }));
+  const { lines, details } = cardOf(await severalGuests('snapshot create', guests).together());
   expect(lines!.map(cardTextAsString).filter((line) => line.includes('301 web-0'))).toHaveLength(1);
   expect(details!.map(cardTextAsString)).toContainEqual(expect.stringMatching(/301 web-0.* on ovh1/));
 });

@@ -1,0 +1,82 @@
+import { MINUTE, toSeconds } from '../../../src/core/basics/time-units.ts';
+import type { Card } from '../../../src/core/chat/card.ts';
+import type { Guest } from '../../../src/core/cluster/cluster.ts';
+import type { GuestTraffic } from '../../../src/core/cluster/guest-traffic.ts';
+import type { ReadContext } from '../../../src/core/commands/command.ts';
+import { formatChartValue } from '../../../src/core/text/chart-value.ts';
+import { countOf, formatCpuLoad, formatDuration } from '../../../src/core/text/format.ts';
+import { vmidAndName } from '../../../src/core/text/parts.ts';
+
+const MOST_GUESTS = 10;
+/** Monitoring lists the guests at least every ten minutes. An older rate says nothing about now. */
+const CURRENT_FOR = 11 * MINUTE;
+
+interface Load extends Partial<Pick<GuestTraffic, 'disk' | 'network' | 'seconds' | 'at'>> {
+  readonly guest: Guest;
+  /** The cores that it keeps busy. Half of 32 weighs more on a node than all of one. */
+  readonly cores: number | undefined;
+}
+
+const formatRate = (rate: number | undefined) => (rate === undefined ? 'unknown' : formatChartValue(rate, 'bytes/s'));
+
+const MEASURES = [
+  { name: 'CPU', of: ({ cores }: Load) => cores, format: ({ guest }: Load) => formatCpuLoad(guest) },
+  { name: 'Disk', of: ({ disk }: Load) => disk, format: ({ disk }: Load) => formatRate(disk) },
+  { name: 'Network', of: ({ network }: Load) => network, format: ({ network }: Load) => formatRate(network) },
+];
+
+/** The table has the leaders of each measure in turn, so that each cause of a slow node shows. Details has ten of each. */
+export function describeBusiestGuests(
+  guests: readonly Guest[],
+  context: ReadContext,
+): Required<Pick<Card, 'lines' | 'details'>> & Pick<Card, 'table'> {
+  const now = toSeconds(context.clock.now());
+  const current = (context.traffic?.() ?? []).filter(({ at }) => now - at <= CURRENT_FOR);
+  const trafficOf = new Map(current.map((traffic) => [traffic.vmid, traffic]));
+  const loads = guests
+    .filter(({ status }) => status === 'running')
+    .map(
+      (guest): Load => ({ ...trafficOf.get(guest.vmid), guest, cores: guest.cpu && guest.cpu * (guest.cores ?? 1) }),
+    );
+  const unseen = guests.filter(({ status }) => status === 'unknown').length;
+  const gaps = unseen > 0 ? [`The load of ${countOf(unseen, 'guest')} is unknown.`] : [];
+  if (loads.length === 0) return { lines: unseen > 0 ? gaps : ['No guest that you may see is running.'], details: [] };
+
+  const rankings = MEASURES.map((measure) => {
+    const amount = (load: Load) => measure.of(load) ?? 0;
+    const active = loads.filter((load) => amount(load) > 0);
+    return { measure, leaders: active.sort((a, b) => amount(b) - amount(a)).slice(0, MOST_GUESTS) };
+  });
+  const inTurn = Array.from({ length: MOST_GUESTS }, (_, place) =>
+    rankings.flatMap(({ leaders }) => leaders[place] ?? []),
+  );
+  const busiest = [...new Set([...inTurn.flat(), ...loads])].slice(0, MOST_GUESTS);
+  const details = rankings.flatMap(({ measure, leaders }) => {
+    const entries = leaders.map((load) => `${vmidAndName(load.guest)} ${measure.format(load)}`);
+    return entries.length > 0 ? [`Busiest by ${measure.name}: ${entries.join(', ')}`] : [];
+  });
+  return {
+    lines: [...gaps, describeRates(loads, now, context)],
+    table: {
+      columns: ['Busiest guests', 'Node', ...MEASURES.map(({ name }) => name)],
+      rows: busiest.map((load) => [
+        vmidAndName(load.guest),
+        load.guest.node,
+        ...MEASURES.map(({ format }) => format(load)),
+      ]),
+    },
+    details,
+  };
+}
+
+function describeRates(loads: readonly Load[], now: number, { monitoring }: ReadContext): string {
+  const measured = loads.filter(({ disk, network }) => disk !== undefined || network !== undefined);
+  if (measured.length === 0) {
+    const why = monitoring ? 'monitoring has not yet listed the guests twice in a row' : 'monitoring is off';
+    return `Disk and network are unknown: ${why}.`;
+  }
+  const span = measured.reduce((most, { seconds = 0, at = now }) => Math.max(most, now - at + seconds), 0);
+  const others = loads.length - measured.length;
+  const gap = others > 0 ? `, and unknown for ${countOf(others, 'guest')}` : '';
+  return `Disk and network are averages from the last ${formatDuration(Math.ceil(span))}${gap}.`;
+}
