@@ -37,7 +37,7 @@ export interface SurvivalVerdict {
   readonly offers?: readonly CommandOffer[] | undefined;
   /** It neither raises an alert nor ends one: a copy is under way or paused, or HA keeps the guest stopped. */
   readonly isUndecided?: boolean;
-  /** The guest's node is away, or its config could not be read. An earlier verdict counts instead. */
+  /** The guest's node is away, or its config could not be read. An earlier verdict may stand in. */
   readonly isUnread?: boolean;
 }
 

@@ -80,14 +80,21 @@ function takeVerdicts(memory: Memory, { check, isUnsettled }: SurvivalAnswer, at
     const old = before[vmid];
     const hasMoved = old !== undefined && old.outcome.node !== fresh.outcome.node;
     const isNewlyBad = fresh.outcome.state === 'bad' && old?.outcome.state !== 'bad';
-    const keepsOld = (fresh.isUnread && old) || (isHeld && (hasMoved || isNewlyBad || check.isHaDisarmed));
-    const verdict = keepsOld ? old : fresh;
+    const keepsOld = isHeld && (hasMoved || isNewlyBad || check.isHaDisarmed);
+    const verdict = keepsOld ? old : withStandIn(fresh, old);
     if (verdict) verdicts[vmid] = verdict;
   }
   memory.check = { ...check, verdicts };
   if (!isHeld) memory.renewedAt = at;
   delete memory.failure;
   return verdicts;
+}
+
+/** An earlier verdict stands in for as long as the guest's node is away, but only once for a guest that cannot be read. */
+function withStandIn(fresh: SurvivalVerdict, old: SurvivalVerdict | undefined): SurvivalVerdict {
+  if (!fresh.isUnread || !old) return fresh;
+  if (fresh.outcome.state !== 'unknown') return old;
+  return old.isUnread ? fresh : { ...old, isUnread: true };
 }
 
 function troubleOf(verdict: SurvivalVerdict, isFirst: boolean, open: Readonly<OpenTroubles<Told>>): Trouble<Told>[] {

@@ -14,6 +14,7 @@ function verdict(state: Verdict, node = 'ovh1', more: Partial<SurvivalVerdict> =
 }
 const [GOOD, BAD] = [{ state: 'good' }, { state: 'bad', why: 'ovh2 has no copy of rootfs' }] as const;
 const [good, bad] = [verdict(GOOD), verdict(BAD)];
+const unread = verdict({ state: 'unknown', why: 'not checked' }, 'ovh1', { isUnread: true });
 
 type Check = readonly [minute: number, answer: SurvivalVerdict | 'fails', during?: 'drain' | 'disarmed'];
 
@@ -50,7 +51,10 @@ test.each<[string, string, string, ...Check[]]>([
   ['is not resolved by an unknown verdict', 'opens 0', 'unknown', [0, bad], [5, verdict({ state: 'unknown', why: 'a new rule' })]],
   ['is not resolved by a stop', 'opens 0', 'bad', [0, bad], [5, verdict(BAD, 'ovh1', { isUndecided: true })]],
   ['is not posted while HA keeps it stopped', '', '', [0, verdict(BAD, 'ovh1', { isUndecided: true })]],
-  ['keeps its verdict while it cannot be read', 'opens 0', 'bad', [0, bad], [5, verdict(GOOD, 'ovh1', { isUnread: true })]],
+  ['keeps its verdict while its node is away', 'opens 0', 'bad', [0, bad], [5, verdict(GOOD, 'ovh1', { isUnread: true })]],
+  ['keeps its verdict if it cannot be read once', '', 'good', [0, good], [60, unread], [120, good], [180, unread]],
+  ['is not checked if it cannot be read twice', '', 'unknown', [0, good], [60, unread], [120, unread]],
+  ['is not resolved because it cannot be read', 'opens 0', 'unknown', [0, bad], [5, unread], [10, unread]],
   ['is not posted during a drain', '', 'good', [0, good], [60, bad, 'drain'], [65, bad, 'drain']],
   ['is not resolved because a drain has moved it', 'opens 0', 'bad', [0, bad], [60, verdict(GOOD, 'ovh3'), 'drain']],
   ['is resolved during a drain if it was mended in its place', 'opens 0,ends 60', 'good', [0, bad], [60, good, 'drain']],
