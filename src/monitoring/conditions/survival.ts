@@ -6,7 +6,6 @@ import { SURVIVAL_KIND, SURVIVAL_LABEL, SURVIVAL_NEWS } from '../../core/alerts/
 import { DAY, MINUTE } from '../../core/basics/time-units.ts';
 import type { SurvivalCheck, SurvivalVerdict } from '../../core/ha/survival-check.ts';
 import { cardText } from '../../core/text/card-text.ts';
-import { capitalize } from '../../core/text/format.ts';
 import { guestPart } from '../../core/text/parts.ts';
 import type { OpenTroubles, Trouble } from '../systems/tracking.ts';
 import { defineCondition } from './condition.ts';
@@ -104,8 +103,6 @@ function troubleOf(verdict: SurvivalVerdict, isFirst: boolean, open: Readonly<Op
   const key = ALERT_KEYS.survival.of(guest);
   const isFromBefore = open[key]?.told?.isFromBefore ?? isFirst;
   const title = cardText`${SURVIVAL_LABEL} ${guestPart(guest)} if its node fails`;
-  // The name of a node keeps its spelling.
-  const line = why.startsWith('replication') || why.startsWith('the ') ? capitalize(why) : why;
   return [
     {
       key,
@@ -116,7 +113,7 @@ function troubleOf(verdict: SurvivalVerdict, isFirst: boolean, open: Readonly<Op
       guest,
       offers,
       facts: { reason: why, isFromBefore: isFromBefore || undefined },
-      ...worded(title, [`${line}.`], next ? { id: 'make-startable', says: next, needs: [] } : undefined),
+      ...worded(title, [`${why}.`], next ? { id: 'make-startable', says: next, needs: [] } : undefined),
     },
   ];
 }

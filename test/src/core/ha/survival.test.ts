@@ -104,7 +104,7 @@ test.each<[string, string | RegExp, ...Given[]]>([
   ['under HA during its first copy', 'undecided', strict, state({ lastSync: 0 })],
   ['under HA just after a failover, before its job has turned round', 'undecided', strict, guest(103, { node: 'ovh3' })],
   ['under HA whose nightly replica is there', 'starts', strict, nightly, onTarget(ROOT)],
-  ['under HA whose nightly replica was deleted', /^alert: the replica of rootfs is missing on ovh3; .*replication run job:103-0/, strict, nightly, onTarget()],
+  ['under HA whose nightly replica was deleted', /^alert: ovh3 no longer has the replica of rootfs; .*replication run job:103-0/, strict, nightly, onTarget()],
   ['under HA whose replica is sent again within minutes', 'starts', strict, onTarget()],
   ['under HA whose replica the token cannot list', /^starts, unchecked: .*replica.*token/, strict, nightly, onTarget(), rights()],
   ['under HA whose target does not list its storage', /^starts, unchecked: .*could not be listed/, strict, nightly, unanswered('contents')],
@@ -137,7 +137,7 @@ test.each<[string, RegExp, ...Given[]]>([
   ['bridges', /no bridge/, noBridge('ovh3')],
   ['size', /2 cores/, node('ovh3', { cores: 1 })],
   ['ISO images', /tools.iso/, ...iso],
-  ['lack of a replica', /replica of rootfs is missing/, nightly, onTarget()],
+  ['lack of a replica', /no longer has the replica/, nightly, onTarget()],
 ])('a node that stays off keeps its last known %s', async (_name, expected, ...given) => {
   const before = await check(site(vm, strict, ...given));
   const away = site(vm, strict, ...given, off('ovh3'), node('ovh3', { cores: undefined }));

@@ -72,7 +72,7 @@ test('guests that come under HA later share one message, which mentions nobody',
 });
 
 test.each([
-  ['bascule@pve!operate', 'bad', 'the replica of rootfs is missing on ovh3'],
+  ['bascule@pve!operate', 'bad', 'ovh3 no longer has the replica of rootfs'],
   ['bascule@pve!watch', 'good', 'Not checked for 103 nutrition: whether its replica is still on its target'],
 ])('with the token %s, a guest whose nightly replica was deleted is %s', async (token, state, words) => {
   const world = await openSite({ token }, (spec) => {
