@@ -17,6 +17,12 @@ test('a neglected cluster raises every alert that it raised in a release, and no
   expect(new Set(recorded.map(({ id }) => id))).toEqual(new Set(today.keys()));
   printOpenFaults('troubles', found);
   expect(complaints('troubles', found)).toEqual([]);
-  // No repaired fault waits for the node that is off. The site has always lacked backup jobs, and space on its NAS.
-  expect(rows.flatMap(({ open = [] }) => open)).toEqual(['backup-coverage', `node/${STAYS_OFF}`, 'storage/nas']);
+  // No repaired fault waits for the node that is off. The site has always lacked backup jobs, a replica of
+  // VM 201, and space on its NAS.
+  expect(rows.flatMap(({ open = [] }) => open)).toEqual([
+    'backup-coverage',
+    'guest/201/failover',
+    `node/${STAYS_OFF}`,
+    'storage/nas',
+  ]);
 });

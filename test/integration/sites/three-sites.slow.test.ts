@@ -172,7 +172,7 @@ test('the cluster of the demo', async () => {
   expect(guest?.config['net0']).toMatch(/bridge=vmbr0,gw=10\.1\.0\.254,.*ip=10\.1\.0\.105\/24/);
   expect(titles()).toMatchInlineSnapshot(`
     [
-      "⚠️ <started>: 1 existing problem on cluster off",
+      "⚠️ <started>: 2 existing problems on cluster off",
       "✅ Created: CT 105 hello runs on ovh1, 10.1.0.105",
       "Recovery plan OUTDATED: cluster off",
       "⚠️ 6 guests have no backup job",
@@ -181,13 +181,13 @@ test('the cluster of the demo', async () => {
       "✅ Rebooted: ovh4 is back",
       "⚠️ 8 guests without a known current copy on another node: cluster off",
       "⚠️ Recovery plan: cluster off",
-      "Daily report, cluster off: 1 open problem",
-      "Daily report, cluster off: 1 open problem",
-      "Daily report, cluster off: 1 open problem",
-      "Daily report, cluster off: 1 open problem",
-      "Daily report, cluster off: 1 open problem",
-      "Daily report, cluster off: 1 open problem",
-      "Daily report, cluster off: 1 open problem",
+      "Daily report, cluster off: 2 open problems",
+      "Daily report, cluster off: 2 open problems",
+      "Daily report, cluster off: 2 open problems",
+      "Daily report, cluster off: 2 open problems",
+      "Daily report, cluster off: 2 open problems",
+      "Daily report, cluster off: 2 open problems",
+      "Daily report, cluster off: 2 open problems",
     ]
   `);
 });
