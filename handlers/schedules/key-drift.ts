@@ -39,7 +39,7 @@ import { queuedAccessSchema } from '../ssh/grants/queue.ts';
 
 export const keyDrift = defineSchedule({
   name: 'key-drift',
-  summary: "Compares people's keys on GitHub with the granted ones, and reports every change",
+  summary: "Compares people's keys on GitHub with the granted ones, reports every change and removes deleted keys",
   schedule: '*/30 * * * *',
   budget: 20,
   after: ['ssh sync', 'ssh keep', 'ssh revoke', 'person remove'],
@@ -179,9 +179,9 @@ class KeyCheck {
     notice: OpenNotice,
     post: (note: string) => Promise<void>,
   ): Promise<string | undefined> {
-    const { clock, defaults, reader } = this.#context;
+    const { clock, defaults, isReadOnly, reader } = this.#context;
     const gone = changes.filter(({ grant, removed }) => !grant.adopted && removed.some(({ refused }) => !refused));
-    if (defaults.ssh.removedKeys !== 'apply' || gone.length === 0) return this.#noteOf(notice);
+    if (defaults.ssh.removedKeys !== 'apply' || isReadOnly || gone.length === 0) return this.#noteOf(notice);
     const guests = await reader.guests();
     const running = gone.filter(({ grant }) =>
       guests.some((guest) => guest.vmid === grant.vmid && guest.status === 'running'),

@@ -91,6 +91,22 @@ test('a deleted key stays in an imported grant until somebody decides, also wher
   await world.alice.reads('GitHub keys CHANGED', 'still opens 103', '[Apply]');
 });
 
+test('a read-only bot says that a deleted key still works, and removes it once it may', async () => {
+  const { world, keysOf, granted } = await openKeysWorld({}, 'apply');
+  await granted(120);
+  await world.alice.says('readonly on reason:audit');
+  await world.alice.reads('audit');
+  world.github.change('alice-hub', NEW);
+  await world.runs('key-drift');
+  await world.alice.reads('GitHub keys CHANGED', 'still opens 120');
+  await world.alice.says('readonly off reason:done');
+  await expect.poll(() => world.alice.sees().at(-1)).not.toContain('GitHub keys');
+  await world.settled();
+  await world.runs('key-drift');
+  await world.becomes('done', 'ssh sync');
+  expect(keysOf(120, 'alice-hub')).toBe('');
+});
+
 test('nothing is concluded while GitHub is down, and a login that is somebody else’s now is an alarm', async () => {
   const { world, keysOf, byHand, adopted } = await openKeysWorld({}, 'apply');
   byHand(103, 'alice', [MINE]);

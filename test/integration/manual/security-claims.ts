@@ -160,6 +160,11 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
     test: 'planted secrets reach no channel',
   },
   {
+    claim: 'A key that the holder adds to an account that Bascule created opens nothing',
+    file: 'test/system/access-ends.test.ts',
+    test: 'her own key opens nothing after the end',
+  },
+  {
     claim:
       'The person whose SSH access, GitHub link or second factor is being removed cannot approve, deny or cancel that request',
     file: 'test/attacks/own-removal.attack.test.ts',
