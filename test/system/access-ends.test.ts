@@ -63,10 +63,11 @@ describe.skipIf(reasonToSkip())('in a real container', () => {
       `umask 077; echo '@reboot id -un > /tmp/dump' > ${crontab}; chown alice-hub ${crontab}`,
     );
     expect(await tunnel('laptop')).toContain('SSH-2.0');
+    world.clock.passes(30 * 60_000);
     await world.oscar.says(`ssh extend @alice ${VMID} for:8h`);
     await world.becomes('waiting', 'ssh extend');
 
-    world.clock.passes(61 * 60_000);
+    world.clock.passes(31 * 60_000);
     await world.runs('access-ended');
     await world.becomes('done', 'ssh revoke');
     expect(await logIn('laptop', 'true')).toContain('Permission denied');

@@ -40,3 +40,10 @@
   what: policies do not see riskCodes=unread-backup *
   reason: The safety backup now goes to another storage, so it shares no chunks with the unread backup.
   changelog: no longer rests on unread chunks alone
+
+- part: commands
+  releases: 0.13.0
+  id: "*: ssh revoke person:@alice account:keep"
+  what: adds SSH * ct.user.ensure lock=true *
+  reason: An account that was kept stayed open to every key that its holder had added. The lock stops nothing that runs.
+  changelog: "`account:keep` locks too"
