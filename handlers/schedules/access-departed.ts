@@ -10,12 +10,13 @@ import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { isGrantActive } from '../ssh/github/key-changes.ts';
 import { kindAndVmid } from '../ssh/grants/granted-guest.ts';
 import { queuedForGrant, readHeldAccess } from '../ssh/grants/plan-revoke.ts';
-import { DEPARTED_SCHEDULE } from '../ssh/revoke.ts';
 import { personNames, requestClosing } from './access/closing.ts';
+
+const NAME = 'access-departed';
 
 /** The alert about a person who has left is raised by the bot's check of itself, and stays if this may not act. */
 export const accessDeparted = defineSchedule({
-  name: DEPARTED_SCHEDULE,
+  name: NAME,
   summary: 'Ends the SSH grants of a person once every chat confirms that they have left',
   schedule: '* * * * *',
   budget: 200,
@@ -60,7 +61,7 @@ async function findGrantsToEnd(person: string, leftAt: number, context: Schedule
   );
   if (grants.length === 0) return [];
   const asked = (await context.requests(OPEN_REQUEST_STATES)).filter(
-    ({ actor, options }) => actor.id === DEPARTED_SCHEDULE && options['person'] === person,
+    ({ actor, options }) => actor.id === NAME && options['person'] === person,
   );
   const byGuest = new Map(grants.map((grant) => [String(grant.vmid), grant]));
   for (const { options } of asked) byGuest.delete(options['vmid'] ?? '');
@@ -71,7 +72,7 @@ async function findGrantsToEnd(person: string, leftAt: number, context: Schedule
 async function postEnd(person: string, leftAt: number, grants: readonly Grant[], context: ScheduleContext) {
   const name = (await personNames(context))(person);
   await context.postNotice({
-    key: `${DEPARTED_SCHEDULE}/${context.cluster}/${person}/${leftAt}`,
+    key: `${NAME}/${context.cluster}/${person}/${leftAt}`,
     card: {
       title: `SSH access ENDS: ${name} has left the chat`,
       tone: 'plain',
