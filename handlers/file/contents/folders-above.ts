@@ -1,9 +1,9 @@
-import type { Guest } from '../../src/core/cluster/cluster.ts';
-import type { ReadContext } from '../../src/core/commands/command.ts';
-import { fail } from '../../src/core/failure.ts';
-import type { FilePath, FileVersion } from '../../src/core/node-program/nodes.ts';
-import { attempt } from '../cluster/reading/attempt.ts';
-import { displayPath, splitPath } from '../guest/file-paths.ts';
+import type { Guest } from '../../../src/core/cluster/cluster.ts';
+import type { ReadContext } from '../../../src/core/commands/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { FilePath, FileVersion } from '../../../src/core/node-program/nodes.ts';
+import { attempt } from '../../cluster/reading/attempt.ts';
+import { displayPath, splitPath } from '../../guest/file-paths.ts';
 
 /** Many secrets have the mode 0644, and are guarded only by a folder above them, such as /root. */
 

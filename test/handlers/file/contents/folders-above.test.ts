@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { whyNotOpenToAll } from '../../../handlers/file/folders-above.ts';
-import type { Guest } from '../../../src/core/cluster/cluster.ts';
-import { filesOn, folderVersion } from '../../support/commands/fake-files.ts';
-import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import { whyNotOpenToAll } from '../../../../handlers/file/contents/folders-above.ts';
+import type { Guest } from '../../../../src/core/cluster/cluster.ts';
+import { filesOn, folderVersion } from '../../../support/commands/fake-files.ts';
+import { fakeNodes } from '../../../support/commands/fake-nodes.ts';
 
 const guest = { vmid: 103, node: 'ovh1' } as Guest;
 const path = { path: '/srv/app/settings' };
