@@ -14,12 +14,14 @@ import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { fail, unlessFailed } from '../../src/core/failure.ts';
 import { OPEN_REQUEST_STATES, RUNNABLE_STATES } from '../../src/core/plans/request.ts';
+import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { formatAge } from '../../src/core/text/format.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
 import { type BackupInventory, readBackupInventory } from '../backup/inventory/all-backups.ts';
 import { backupsByGuest } from '../backup/inventory/backup-state.ts';
 import { nameStorages } from '../backup/inventory/silent-storages.ts';
+import { backupJobStorage } from '../backup/inventory/storages.ts';
 import { tokenCannotSeeBackups } from '../backup/inventory/token-rights.ts';
 import { guestsToTest } from '../backup/restore-test/turns.ts';
 
@@ -76,12 +78,17 @@ async function run(context: ScheduleContext): Promise<'postponed' | undefined> {
   const refusals = new Refusals();
   const inventory = await readInventory(context);
   const testable: Candidate[] = [];
+  const asleep: Guest[] = [];
   for (const guest of await reader.guests()) {
-    const found = findBackupToTest(guest, inventory, night);
+    const away = whyStorageIsAway(guest, inventory);
+    if (away) asleep.push(guest);
+    const found = away ? { why: away } : findBackupToTest(guest, inventory, night);
     if ('why' in found) refusals.note(guest, 'listing', found.why, now);
     else testable.push({ ...guest, testMs: found.testMs });
   }
-  const due = guestsToTest(testable, await readRecords(testable, context), { now, nightBeganAt: night.beganAt, since });
+  const records = await readRecords([...testable, ...asleep], context);
+  const scene = { now, nightBeganAt: night.beganAt, since };
+  const due = guestsToTest(testable, records, scene);
 
   // A guest that only waits for its turn is no longer held up by a node that was busy.
   const earlierOf = new Map(earlier.map((refusal) => [refusal.vmid, refusal]));
@@ -96,7 +103,9 @@ async function run(context: ScheduleContext): Promise<'postponed' | undefined> {
   if (open[0]) for (const guest of queue) refusals.note(guest, 'passing', `Request ${open[0].id} is still open`, now);
   else if (await context.hasBudget()) isUnfinished = await beginNextTest(queue, refusals, night, context);
   await context.remember({ since, refusals: [...refusals.values()] });
-  return isUnfinished ? 'postponed' : undefined;
+  // A server that sleeps may still wake before the night ends.
+  const awaitsServer = guestsToTest(asleep, records, scene).some(({ isForTonight }) => isForTonight);
+  return isUnfinished || awaitsServer ? 'postponed' : undefined;
 }
 
 /** Requests the test of the first guest that is not refused. Resolves whether another round is worth it tonight. */
@@ -134,6 +143,20 @@ async function readInventory({ reader }: ScheduleContext): Promise<BackupInvento
     why: inventory.unread[0] ?? 'The token of the bot may not read backups',
     next: cardText`check what the bot can read: ${asCode('{root}backup list')}`,
   });
+}
+
+/**
+ * Says why the guest's regular backups cannot be read now. A copy that somebody once made on another storage is no
+ * stand-in for them.
+ */
+function whyStorageIsAway(guest: Guest, { jobs = [], places }: BackupInventory): string | undefined {
+  const written = jobs.filter((job) => job.enabled && backupJobIncludes(job, guest)).map(backupJobStorage);
+  const storages = [...places.values()]
+    .filter(({ node, storage }) => written.includes(storage.id) && (storage.shared || node === guest.node))
+    .map(({ storage }) => storage);
+  const [first] = storages;
+  if (!first || storages.some(({ active }) => active)) return undefined;
+  return `Storage ${first.id} ${first.disabled ? 'is disabled' : 'does not answer'} at the time of the tests`;
 }
 
 /** Says how long the test of the guest's newest backup takes, or why no night can have one. */

@@ -64,7 +64,7 @@ async function stopTest(test: RequestRecord, by: string, { clock, clusters, log,
   const { cluster, id } = test;
   if (!(await store.stopAsked(id)))
     await store.askToStop(id, [{ at: clock.now(), id, kind: 'stop', who: 'bot', body: { state: 'running', by } }]);
-  // Unpacking can take an hour. Proxmox removes what a restore has made when its task is stopped.
+  // Unpacking can take an hour. The undo of the test removes what its stopped task leaves.
   const upid = (await store.steps(id)).find(({ name, state }) => name === 'restore' && state === 'intent')?.upid;
   const copy = copyOf(test);
   if (!upid || !copy || (await store.auditOf(id)).some(({ kind }) => kind === 'overrule')) return;

@@ -1,10 +1,5 @@
 import { failedUnitsIn, wereUnitsListed } from '../../../src/core/backups/backup-test-script.ts';
-import {
-  agentOfCopy,
-  BOOT_WAIT_OF_TEST_MINUTES,
-  judgeTest,
-  provesAtLeast,
-} from '../../../src/core/backups/restore-tests/verdict.ts';
+import { agentOfCopy, BOOT_WAIT_OF_TEST_MINUTES } from '../../../src/core/backups/restore-tests/verdict.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
@@ -42,8 +37,7 @@ export function passedTestCard(plan: Plan<TestIntent>, run: RunRecord): Card {
       `The copy was tested without ${summarizeRawLineKeys(rawLines)}: only a restore by root brings these back.`,
     );
   lines.push('The copy was removed again.');
-  const verdict = judgeTest(plan, run.steps);
-  const hasBooted = verdict.state === 'passed' && provesAtLeast(verdict.proof, 'booted');
+  const hasBooted = start && (restoredGuestType(plan) === 'lxc' || agentOfCopy(run.steps) === 'answers');
   let title = start ? 'Backup restored and started, boot not checked' : 'Backup unpacks, no start tried';
   if (hasBooted) title = 'Backup test PASSED';
   return {

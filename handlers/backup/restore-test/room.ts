@@ -17,6 +17,7 @@ import { formatAge, formatBytes, formatPercent } from '../../../src/core/text/fo
 import { backupJobsIfPermitted } from '../../guest/backups.ts';
 import { freeMemoryOf } from '../../guest/placement/hardware.ts';
 import type { ResolvedCopy } from '../../guest/restore/plan-copy.ts';
+import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
 
 /** A test must take nothing that the guests of its node need. Nobody watches a scheduled one, so it keeps a margin. */
 
@@ -84,12 +85,14 @@ function whyStorageGetsTooFull({ archived, backup, copy, detail, room }: Resolve
 async function whyNodeIsBusy(chosen: ResolvedCopy, context: PlanContext): Promise<string | undefined> {
   const { everything } = context;
   const { node } = chosen.copy;
-  const [plans, running, guests, jobs = []] = await Promise.all([
+  const [emptied, plans, running, guests, jobs = []] = await Promise.all([
+    readEmptiedNodes(context),
     context.underWay(),
     everything.runningBackups(node),
     everything.guests(),
     backupJobsIfPermitted(() => everything.backupJobs()),
   ]);
+  if (emptied.has(node)) return emptied.get(node)?.why;
   if (plans.some(isNodeMaintenance)) return 'A node is being drained, updated or rebooted';
   if (plans.flatMap(changesOfPlan).some(({ kind }) => kind === 'recover')) return 'A guest is being recovered';
   if (running.length > 0) return `A backup is running on ${node}`;

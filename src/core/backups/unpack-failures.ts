@@ -40,6 +40,20 @@ export function blamesArchive(log: readonly string[]): boolean {
 /** The result of a task that failed in that way, and of its step. */
 export const ARCHIVE_DAMAGED = 'archive-damaged';
 
+/** The result of a restore that has lost its storage, as when a Backup Server goes to sleep. */
+export const STORAGE_AWAY = 'storage-away';
+
+const LOST_STORAGE =
+  /storage '[^']+' is (disabled|not online)|connection (closed|refused|reset|timed out)|error trying to connect|no route to host/i;
+
+/** Says from the log of a failed restore what is to blame, if that is known. */
+export function resultOfFailedRestore(
+  log: readonly string[],
+): typeof ARCHIVE_DAMAGED | typeof STORAGE_AWAY | undefined {
+  if (blamesArchive(log)) return ARCHIVE_DAMAGED;
+  return log.some((line) => LOST_STORAGE.test(line)) ? STORAGE_AWAY : undefined;
+}
+
 export const AFTER_FAILED_UNPACKING =
   'make a new backup, and test it. On a Backup Server, verify the guest’s backups first, or the new one takes over the damage.';
 

@@ -1,7 +1,7 @@
 import type { Plan } from '../../plans/plan.ts';
 import type { RequestRecord, StepRecord } from '../../plans/request.ts';
 import type { BootResult } from '../../pve/ask-guest-agent.ts';
-import { ARCHIVE_DAMAGED } from '../unpack-failures.ts';
+import { ARCHIVE_DAMAGED, STORAGE_AWAY } from '../unpack-failures.ts';
 
 /** Reads from the steps of a `backup test` what it has proved, for its card, the record and the daily report alike. */
 
@@ -54,6 +54,7 @@ function failureOf({ name, result }: StepRecord): TestVerdict {
   if (name === 'start') return { state: 'failed', lacks: 'started', why: 'the copy did not start' };
   if (name === 'check') return { state: 'failed', lacks: 'services', why: 'a check in the copy failed' };
   if (name === 'ports') return { state: 'failed', lacks: 'services', why: 'the copy lacks a port of the original' };
+  if (result === STORAGE_AWAY) return { state: 'unfinished' };
   const why = result === ARCHIVE_DAMAGED ? 'the backup did not unpack' : 'the restore failed';
   return { state: 'failed', lacks: 'unpacked', why };
 }

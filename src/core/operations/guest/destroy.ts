@@ -16,7 +16,8 @@ import { guestPrivileges } from '../privileges.ts';
 
 declare module '../../plans/probe.ts' {
   interface Probes {
-    'guest-gone': GuestLocation & { readonly identity: string };
+    /** With `orBlank`, the blank VM that a broken restore leaves is the same guest, although it has no mark. */
+    'guest-gone': GuestLocation & { readonly identity: string; readonly orBlank?: true };
   }
 }
 
@@ -81,7 +82,7 @@ export const DESTROY_GUEST = {
       return answerAfterTask(gone.state, gone.evidence, task);
     }
     const { spot, seen: config } = found;
-    if (isSameGuest(config, wanted.identity, trace)) {
+    if (isSameGuest(config, wanted.identity, trace) || (wanted.orBlank && isBlank(config))) {
       const stillThere = `${describeSpot(spot)} is still there`;
       const hasBegunDeleting =
         task !== undefined && !taskSucceeded(task.exit) && !REFUSED_BEFORE_DELETING.test(task.exit);
@@ -104,6 +105,9 @@ export const DESTROY_GUEST = {
     );
   },
 } satisfies Operation<'guest-gone'>;
+
+/** Such a VM has no disk, name or lock. One that somebody has created has at least its `smbios1`. */
+const isBlank = (config: GuestConfig) => Object.keys(config).every((key) => key === 'memory' || key === 'digest');
 
 function isSameGuest(config: GuestConfig, identity: string, trace: TimedTrace): boolean {
   const hasMark = matchesMark(config['description'], identity, trace);

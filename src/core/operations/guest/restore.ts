@@ -63,6 +63,17 @@ export const withNotesOf = (volid: string, node: string, restore: PlannedStep<Ap
   call: { ...restore.call, notesFrom: { node, volid } },
 });
 
+/**
+ * Lets the undo also remove the blank VM that a broken restore leaves. That is only for a number that was never a
+ * guest's, since the jobs and replicas of the number go with it.
+ */
+export const withBlankVmRemoved = (restore: PlannedStep<ApiCall>): PlannedStep<ApiCall> => ({
+  ...restore,
+  undo: (restore.undo ?? []).map((undo) =>
+    undo.probe.kind === 'guest-gone' ? { ...undo, probe: { ...undo.probe, orBlank: true } } : undo,
+  ),
+});
+
 function archiveParams(type: GuestRef['type'], volid: string): ApiCall['params'] {
   if (type === 'lxc') return { restore: 1, ostemplate: volid };
   return { archive: volid };

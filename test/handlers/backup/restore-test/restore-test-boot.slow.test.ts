@@ -46,6 +46,15 @@ test('a typed test that lacks memory only unpacks, which counts as a read', asyn
   expect(await loadReadResults(world, 'off')).toMatchObject([{ passed: true }]);
 });
 
+test('a VM whose backup does not unpack fails its test, and no blank VM is left', async () => {
+  const world = await openSite([vm(100, 'erp')]);
+  for (const { volid } of world.simulator.backups.of(100)) world.simulator.backups.damage(volid);
+  await typesTest(world);
+  expect(await world.request()).toMatchObject({ state: 'failed', left: [], note: expect.stringContaining('chunk') });
+  expect(vmidsOf(world)).toEqual([100]);
+  expect(await answerTo(world, 'backup list 100', 'VM 100')).toMatch(/test FAILED .*did not unpack/);
+});
+
 describe('a copy whose agent stays silent', () => {
   async function afterFailure() {
     const world = await openSite([vm(100, 'erp'), container(105, 'wiki')]);
@@ -99,38 +108,41 @@ describe('a copy whose agent stays silent', () => {
   });
 });
 
-test.each(['boot'])('a scheduled test gives way to a drain during its %s, and has not failed', async (phase) => {
-  const world = await openTestWorld({ ssh: true, automations: [backupTests], simulator: { speed: 1000 } });
-  const { simulator, tasks } = world;
-  const guest = [...simulator.world.state.guests.values()].find(({ kind }) => kind === 'qemu')!;
-  guest.config['agent'] = '1';
-  simulator.backups.add(guest.vmid, { storage: 'backups' });
-  for (let polls = 0; polls < 3; polls++) await passes(world, MINUTE);
-  const before = vmidsOf(world);
-  const { guests } = simulator.world.state;
-  guests.set = (vmid, copy) => Map.prototype.set.call(guests, vmid, Object.assign(copy, { hangsAtBoot: true }));
-  if (phase === 'restore') tasks.hold();
-  await world.bot.schedules.run('off', 'backup-tests');
-  const reached = phase === 'restore' ? /\/qemu$/ : /agent\/info$/;
-  await world.slack.waitFor(() => simulator.requests.some(({ path }) => reached.test(path)), `the ${phase}`);
+test.each(['restore', 'boot'])(
+  'a scheduled test gives way to a drain during its %s, and has not failed',
+  async (phase) => {
+    const world = await openTestWorld({ ssh: true, automations: [backupTests], simulator: { speed: 1000 } });
+    const { simulator, tasks } = world;
+    const guest = [...simulator.world.state.guests.values()].find(({ kind }) => kind === 'qemu')!;
+    guest.config['agent'] = '1';
+    simulator.backups.add(guest.vmid, { storage: 'backups' });
+    for (let polls = 0; polls < 3; polls++) await passes(world, MINUTE);
+    const before = vmidsOf(world);
+    const { guests } = simulator.world.state;
+    guests.set = (vmid, copy) => Map.prototype.set.call(guests, vmid, Object.assign(copy, { hangsAtBoot: true }));
+    if (phase === 'restore') tasks.hold();
+    await world.bot.schedules.run('off', 'backup-tests');
+    const reached = phase === 'restore' ? /\/qemu$/ : /agent\/info$/;
+    await world.slack.waitFor(() => simulator.requests.some(({ path }) => reached.test(path)), `the ${phase}`);
 
-  await world.alice.says(`node drain ${guest.node} down:yes`);
-  await world.alice.seesRequest(`drain node ${guest.node}`);
-  const drain = await world.becomes('waiting', 'node drain');
-  expect(drain.plan.guests?.filter(({ vmid }) => !before.includes(vmid))).toEqual([]);
-  await world.oscar.clicks('Approve', `drain node ${guest.node}`);
-  if (phase === 'restore') {
-    await world.slack.waitFor(() => world.writes().some((call) => call.startsWith('DELETE')), 'the stop of the task');
-    tasks.release();
-  }
-  await world.becomes('done', 'node drain');
-  expect(await world.request('backup test')).toMatchObject({ state: 'failed', left: [] });
-  expect(vmidsOf(world)).toEqual(before);
-  expect((await world.bot.incidents.backupTests('off')).records).toEqual([]);
-  expect(
-    world.slack
-      .messages(OPS)
-      .map((one) => world.slack.visibleText(one))
-      .join(),
-  ).not.toMatch(/test the backup/i);
-});
+    await world.alice.says(`node drain ${guest.node} down:yes`);
+    await world.alice.seesRequest(`drain node ${guest.node}`);
+    const drain = await world.becomes('waiting', 'node drain');
+    expect(drain.plan.guests?.filter(({ vmid }) => !before.includes(vmid))).toEqual([]);
+    await world.oscar.clicks('Approve', `drain node ${guest.node}`);
+    if (phase === 'restore') {
+      await world.slack.waitFor(() => world.writes().some((call) => call.startsWith('DELETE')), 'the stop of the task');
+      tasks.release();
+    }
+    await world.becomes('done', 'node drain');
+    expect(await world.request('backup test')).toMatchObject({ state: 'failed', left: [] });
+    expect(vmidsOf(world)).toEqual(before);
+    expect((await world.bot.incidents.backupTests('off')).records).toEqual([]);
+    expect(
+      world.slack
+        .messages(OPS)
+        .map((one) => world.slack.visibleText(one))
+        .join(),
+    ).not.toMatch(/test the backup/i);
+  },
+);

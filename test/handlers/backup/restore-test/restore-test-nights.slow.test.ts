@@ -11,7 +11,8 @@ const GUESTS = [
   vm(USB, 'zigbee', { agent: '1', usb0: 'host=10c4:ea60' }),
   { ...vm(LARGE, 'archive'), disk: 300 },
   vm(NO_AGENT, 'router', {}),
-  ...['wiki', 'git', 'mail', 'dns', 'proxy', 'shop', 'ledger'].map((name, index) => container(105 + index, name)),
+  ...['wiki', 'git', 'mail', 'dns', 'proxy', 'shop'].map((name, index) => container(105 + index, name)),
+  vm(DAMAGED, 'ledger'),
 ];
 
 function msUntil({ clock }: World, hour: number, minute: number): number {

@@ -1,7 +1,8 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { GIB } from '../../../../src/core/basics/byte-units.ts';
-import type { World } from '../../../support/fakes/bot-world.ts';
-import { MINUTE, openSite, passes, runsEnd, turnClocks, vm } from './site.ts';
+import { DRAIN_RECORDS } from '../../../../src/core/store/kept-records.ts';
+import { OPS, type World } from '../../../support/fakes/bot-world.ts';
+import { MINUTE, openSite, passes, runsEnd, turnClocks, vm, vmidsOf } from './site.ts';
 
 const SCHEDULED = { config: { automations: { 'backup-tests': {} } } };
 const HOUR = 60 * MINUTE;
@@ -53,4 +54,44 @@ test('a scheduled test waits for a backup on its node, and runs later that night
   await expect.poll(() => world.simulator.tasks.of('pve').some(({ status }) => status === 'running')).toBe(false);
   turnClocks(world, 11 * MINUTE);
   expect(await scheduleRuns(world)).toEqual({ tested: 1, why: undefined });
+});
+
+test('no scheduled test runs on a node that is drained, and nobody is asked', async () => {
+  const world = await openSite([vm(100, 'erp')], SCHEDULED);
+  const value = { cluster: 'off', node: 'pve' };
+  await world.store.writeRecord({ shelf: DRAIN_RECORDS, key: 'off/pve', value, run: 'drain', at: 0 }, []);
+  await untilNight(world);
+  expect(await scheduleRuns(world)).toEqual({ tested: 0, why: expect.stringContaining('pve was drained') });
+  expect(await world.store.requests({})).toEqual([]);
+});
+
+describe('a Backup Server that sleeps', () => {
+  const postsOf = ({ slack }: World) => slack.messages(OPS).map((post) => slack.visibleText(post));
+  const storageOf = ({ simulator }: World) => simulator.world.state.storages.get('pbs')!;
+
+  test('is a reason for not testing, also beside an old local backup, and is tested once it wakes', async () => {
+    const world = await openSite([vm(100, 'erp')], SCHEDULED);
+    world.simulator.backups.add(100, { storage: 'local' });
+    storageOf(world).isDisabled = true;
+    await untilNight(world);
+    expect(await scheduleRuns(world)).toEqual({ tested: 0, why: expect.stringContaining('pbs is disabled') });
+    expect(postsOf(world).join()).not.toMatch(/backup-tests|FAILED/);
+    storageOf(world).isDisabled = false;
+    turnClocks(world, 11 * MINUTE);
+    expect(await scheduleRuns(world)).toEqual({ tested: 1, why: undefined });
+  });
+
+  test('fails no test that it cuts off', async () => {
+    const world = await openSite([vm(100, 'erp')], SCHEDULED);
+    world.simulator.onTask({ type: 'qmrestore' }, { fail: 'restore failed: connection reset', stage: 'unpacking' });
+    await untilNight(world);
+    await scheduleRuns(world);
+    await passes(world, MINUTE);
+    const { records } = await world.bot.incidents.backupTests('off');
+    expect(records.map(({ failure, unfinished }) => [failure, unfinished?.why])).toEqual([
+      [undefined, expect.stringContaining('connection reset')],
+    ]);
+    expect(vmidsOf(world)).toEqual([100]);
+    expect(postsOf(world).join()).not.toContain('FAILED');
+  });
 });

@@ -212,7 +212,7 @@ describe.each<[string, Record<string, string>, boolean]>([
 
   test(`has its backup tested ${isStarted ? 'with' : 'without'} a start`, async () => {
     const { lines = [], title } = await ask('backup test', {});
-    expect(title).toContain(isStarted ? 'PASSED: CT 110' : 'PASSED, no start tried: CT 110');
+    expect(title).toContain(isStarted ? 'PASSED: CT 110' : 'unpacks, no start tried: CT 110');
     expect(lines[0]).toContain(isStarted ? 'The copy started' : 'No start was tried');
   });
 });

@@ -30,6 +30,7 @@ test.each<[string, PlannedStep[], StepRecord[], object]>([
   ['a backup that was not started has only unpacked', [restore], [row('restore', 'done')], { proof: 'unpacked' }],
   ['a start may fail', VM, [row('restore', 'undone'), row('start', 'failed')], { lacks: 'started' }],
   ['so may the restore', VM, [row('restore', 'failed')], { lacks: 'unpacked' }],
+  ['but not by losing its storage', VM, [row('restore', 'failed', { result: 'storage-away' })], { state: 'unfinished' }],
   ['a call that was never sent is no failure', VM, [row('restore', 'failed', { sent: 0 })], { state: 'unfinished' }],
   ['nor is an unknown result', VM, [row('restore', 'in-doubt')], { state: 'unfinished' }],
 ])('%s', (_, steps, rows, verdict) => {
