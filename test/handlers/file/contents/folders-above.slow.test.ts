@@ -1,8 +1,8 @@
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { PEOPLE } from '../../support/fakes/bot-world.ts';
-import { OLD, openFilesWorld, put } from './files-world.ts';
+import { PEOPLE } from '../../../support/fakes/bot-world.ts';
+import { OLD, openFilesWorld, put } from '../files-world.ts';
 
 test('a file in a closed folder takes the second click, is hidden from viewers, and a requester may ask for it', async () => {
   const people = { ...PEOPLE, nina: { ...PEOPLE.nina, roles: ['requester'] } };
