@@ -37,7 +37,7 @@
 - part: commands
   releases: [0.13.0]
   id: 'neglected: ct restore vmid:135 from:latest overwrite:yes'
-  what: policies do not see riskCodes=unread-backup *
+  what: policies do not see riskCodes=unread-backup
   reason: The safety backup now goes to another storage, so it shares no chunks with the unread backup.
   changelog: no longer rests on unread chunks alone
 
