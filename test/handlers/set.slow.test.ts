@@ -52,7 +52,7 @@ test('notes reach only operators and admins, and never the channel', async () =>
   await world.oscar.reads('117', 'Note: Login: admin / Tulip4711');
   const { id } = await world.request('set');
   await world.vera.says('show 117');
-  await world.vera.reads('CT 117', 'Size:');
+  await world.vera.reads('CT 117', 'Options:');
   await world.vera.says(`run show ${id}`);
   await world.vera.reads('Typed:');
   expect(world.vera.sees().join()).not.toContain('Tulip4711');

@@ -10,7 +10,7 @@ import { CHANGES, forbid, IN_DATA, openWithRules } from './site-rules.ts';
 
 /** What policies answer about a whole plan: its command, each changed guest, and each effect. */
 
-const judgeOf = (preset: 'solo' | 'team' | 'strict', rules?: string) =>
+const judgeOf = (preset: 'solo' | 'team' | 'strict' | 'lead', rules?: string) =>
   loadPolicies({ preset, roles: { dev: {} }, actions: commands, siteDir: rules && site({ 'site.cedar': rules }) });
 
 const ADMIN = { id: 'ada', roles: ['admin'] };
@@ -50,7 +50,7 @@ function answer(
   return verdict.answer === 'denied' ? 'no' : verdict.needs.map((need) => describePolicyNeed(need)).join('; ');
 }
 
-describe.each(['solo', 'team', 'strict'] as const)('in the preset %s', (preset) => {
+describe.each(['solo', 'team', 'strict', 'lead'] as const)('in the preset %s', (preset) => {
   const judge = judgeOf(preset);
   const alone = (action: string) => answer(judge, action, about(guest(103, [])));
 
