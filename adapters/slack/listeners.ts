@@ -52,7 +52,7 @@ export function registerListeners(app: App, parts: ListenerParts): void {
 function listenToCommands(app: App, { receiver, api, replies, root, log }: ListenerParts): void {
   app.command(root, async ({ ack, command, context }) => {
     await ack();
-    const text = typedText(withoutOwnMention(command.text ?? '', context.botUserId)).trim();
+    const text = withoutOwnMention(typedText(command.text ?? ''), context.botUserId).trim();
     const place = slackPlace(command.channel_id);
     const actor = slackActor({ id: command.user_id, name: command.user_name });
     const form = await receiver.form(text, { actor, place });
@@ -232,8 +232,8 @@ function findBlankFields(
 
 /** Takes commands from direct messages and mentions. Inside a thread, Slack runs no slash commands. */
 function listenToEvents(app: App, { receiver, api, replies, log, channels, nameOf }: ListenerParts): void {
-  const runTypedCommand = async (delivery: string, user: string, channel: string, raw: string, thread?: string) => {
-    const text = typedText(raw).trim();
+  const runTypedCommand = async (delivery: string, user: string, channel: string, typed: string, thread?: string) => {
+    const text = typed.trim();
     const place = slackPlace(channel, thread);
     const origin: ReplyOrigin = { delivery, user, place };
     const actor = slackActor({ id: user, name: (await nameOf(user)) ?? user });
@@ -245,13 +245,13 @@ function listenToEvents(app: App, { receiver, api, replies, log, channels, nameO
   app.event('app_mention', async ({ context, event }) => {
     const { bot_id, edited, user } = event as typeof event & { readonly bot_id?: string; readonly edited?: object };
     if (!user || bot_id !== undefined || edited !== undefined || isThanks(event.text)) return;
-    const text = withoutOwnMention(event.text, context.botUserId);
+    const text = withoutOwnMention(typedText(event.text), context.botUserId);
     await runTypedCommand(messageId(event), user, event.channel, text, event.thread_ts);
   });
   app.event('message', async ({ context, event }) => {
     if (event.channel_type !== 'im' || event.subtype !== undefined || event.bot_id || isThanks(event.text ?? ''))
       return;
-    const text = withoutOwnMention(event.text ?? '', context.botUserId);
+    const text = withoutOwnMention(typedText(event.text ?? ''), context.botUserId);
     await runTypedCommand(messageId(event), event.user, event.channel, text, event.thread_ts);
   });
   app.event('channel_id_changed', async ({ event }) => channels.noteMove(event.old_channel_id, event.new_channel_id));
