@@ -16,6 +16,10 @@ const NEEDS_MORE: readonly (readonly [start: string, needs: string])[] = [
   ['ssh extend', 'the grant above it'],
   ['node reboot', 'the drain above it'],
   ['node return', 'a drain or a failure'],
+  ['replication keep', 'a failover'],
+  ['alert recheck', 'a read that hangs'],
+  ['set 200 cdrom:none', 'an ISO image in the drive'],
+  ['qm set 200 --ide2', 'an ISO image in the drive'],
   ['recover ', 'a node that is off'],
   ['script update-packages', 'the script below it'],
 ];
@@ -37,22 +41,27 @@ test.each(pages)('each example of %s gets an answer or a plan in a fresh demo', 
     await demo.stop();
   });
   const session = await openSession(demo.url);
-  const say = (text: string) => post(demo.url, session, '/api/say', { id: randomUUID(), person, channel: 'ops', input: { text } });
+  const say = (text: string) =>
+    post(demo.url, session, '/api/say', { id: randomUUID(), person, channel: 'ops', input: { text } });
   const shown = () => [...page.messages.values()].flatMap(({ card }) => card ?? []);
   const accepted = async () =>
-    (await demo.store.auditFrom(0, 1000)).filter(({ kind, who }) => who === person && ['read', 'request'].includes(kind));
+    (await demo.store.auditFrom(0, 1000)).filter(
+      ({ kind, who }) => who === person && ['read', 'request', 'control'].includes(kind),
+    );
   await expect.poll(() => JSON.stringify(shown())).toContain(MONITORING_STARTED);
 
   for (const line of examplesOf(name)) {
     const before = (await accepted()).length;
     await say(line);
     const outcome = async () => ((await accepted()).length > before ? 'accepted' : JSON.stringify(shown().at(-1)));
-    await expect.poll(outcome, { message: line, timeout: 30_000 }).toBe('accepted');
+    await expect.poll(outcome, { message: line, timeout: 15_000 }).toBe('accepted');
     // An open request would be in the way of the next one for its guest.
     const { id } = (await accepted()).at(-1)!;
     const isWaiting = async () => (await demo.store.requests({ states: ['waiting'] })).some((one) => one.id === id);
     if (!(await isWaiting())) continue;
     await say(`run cancel id:${id}`);
     await expect.poll(isWaiting, { message: `cancel ${line}` }).toBe(false);
+    // Its own record must not pass for that of the next line.
+    await expect.poll(async () => (await accepted()).at(-1)?.kind).toBe('control');
   }
 });
