@@ -7,11 +7,11 @@ import { backupTestOffer } from '../../core/backups/usable-backups.ts';
 import { HOUR, toSeconds } from '../../core/basics/time-units.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { guestPart, timePart } from '../../core/text/parts.ts';
-import { configQuery, GUEST_CONFIG_PATH, readGuestConfig } from '../detectors/guest-configs.ts';
-import type { SystemQuery } from '../systems/system.ts';
-import type { Trouble } from '../systems/tracking.ts';
+import { defineCondition } from '../detection/condition.ts';
+import { configQuery, GUEST_CONFIG_PATH, readGuestConfig } from '../detection/guest-configs.ts';
+import type { SystemQuery } from '../detection/system.ts';
+import type { Trouble } from '../detection/tracking.ts';
 import type { BackupCoverageMemory } from './backup-coverage.ts';
-import { defineCondition } from './condition.ts';
 
 /** Keeps an alert open for each guest whose backup has failed its test. A test runs at night, so it mentions nobody. */
 

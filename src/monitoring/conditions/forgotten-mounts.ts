@@ -7,11 +7,11 @@ import { forgottenMountPoints } from '../../core/pve/copied-disks.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { linesAtMost } from '../../core/text/format.ts';
 import { guestPart, quoted } from '../../core/text/parts.ts';
-import { configQuery, GUEST_CONFIG_PATH, readGuestConfig } from '../detectors/guest-configs.ts';
-import { guestList } from '../detectors/guest-names.ts';
-import type { SystemQuery } from '../systems/system.ts';
-import type { Trouble, TroubleEnd } from '../systems/tracking.ts';
-import { defineCondition } from './condition.ts';
+import { defineCondition } from '../detection/condition.ts';
+import { configQuery, GUEST_CONFIG_PATH, readGuestConfig } from '../detection/guest-configs.ts';
+import { guestList } from '../detection/guest-names.ts';
+import type { SystemQuery } from '../detection/system.ts';
+import type { Trouble, TroubleEnd } from '../detection/tracking.ts';
 
 /**
  * Detects the mount points of containers that are in no backup only because Proxmox leaves a new one out by default.

@@ -7,8 +7,8 @@ import { DAY, MINUTE } from '../../core/basics/time-units.ts';
 import type { SurvivalCheck, SurvivalVerdict } from '../../core/ha/survival-check.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { guestPart } from '../../core/text/parts.ts';
-import type { OpenTroubles, Trouble } from '../systems/tracking.ts';
-import { defineCondition } from './condition.ts';
+import { defineCondition } from '../detection/condition.ts';
+import type { OpenTroubles, Trouble } from '../detection/tracking.ts';
 
 /** Posts the guests that HA may take to a node where they do not start. src/core/ha/survival.ts judges them. */
 

@@ -1,14 +1,14 @@
 import type { Observation } from '../../core/alerts/news.ts';
 import { loadTestRecords, type TestRecordParts } from '../../core/backups/restore-tests/stored-records.ts';
 import { toSeconds } from '../../core/basics/time-units.ts';
+import { memoryOf } from '../all-detectors/detector-list.ts';
+import type { DetectorMemory } from '../all-detectors/index.ts';
 import { backupCoverageDetector } from '../conditions/backup-coverage.ts';
 import {
   failedBackupTestsDetector,
   isOfEarlierGuest,
   TEST_RECORDS_ENDPOINT,
 } from '../conditions/failed-backup-tests.ts';
-import { memoryOf } from '../detectors/detector-list.ts';
-import type { DetectorMemory } from '../detectors/index.ts';
 
 /** Shows monitoring the records of backup tests whenever they change, and drops those whose number another guest has got. */
 export function createTestRecordsPoller(parts: TestRecordParts, see: (answer: Observation) => Promise<void>) {

@@ -1,5 +1,5 @@
 import type { GuestTraffic } from '../../core/cluster/guest-traffic.ts';
-import type { GuestRow } from '../detectors/resources.ts';
+import type { GuestRow } from '../detection/resources.ts';
 
 interface Reading {
   readonly node: string;

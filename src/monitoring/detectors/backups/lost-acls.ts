@@ -4,8 +4,8 @@ import { GIB } from '../../../core/basics/byte-units.ts';
 import type { VzdumpLog } from '../../../core/pve/vzdump-log.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { listFirstNames } from '../../../core/text/format.ts';
-import { type OpenTroubles, type Trouble, type TroubleEnd, trackTroubles } from '../../systems/tracking.ts';
-import { guestList } from '../guest-names.ts';
+import { guestList } from '../../detection/guest-names.ts';
+import { type OpenTroubles, type Trouble, type TroubleEnd, trackTroubles } from '../../detection/tracking.ts';
 import { storageInVzdumpLog } from './awaited-backups.ts';
 import type { MonitoredBackupJob } from './jobs.ts';
 

@@ -3,7 +3,7 @@ import type { CardText } from '../../../core/chat/card.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { guestsPart, quoted } from '../../../core/text/parts.ts';
 import { truncate } from '../../../core/text/untrusted.ts';
-import { guestList } from '../guest-names.ts';
+import { guestList } from '../../detection/guest-names.ts';
 
 /** Says why the guests of a run were not backed up. Guests with the same cause share a line. */
 

@@ -1,6 +1,6 @@
 import type { DetectorWorld } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
-import type { SystemContext } from '../system.ts';
+import type { SystemContext } from '../../detection/system.ts';
 import type { SpaceMemory } from './memory.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { GuestRow } from '../../../../src/monitoring/detectors/resources.ts';
+import type { GuestRow } from '../../../../src/monitoring/detection/resources.ts';
 import { TrafficMeter } from '../../../../src/monitoring/polling/traffic-meter.ts';
 
 const FIRST = { uptime: 100, diskread: 1000, diskwrite: 2000, netin: 50, netout: 50 };

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { MINUTE } from '../../../../../src/core/basics/time-units.ts';
-import { memoryOf } from '../../../../../src/monitoring/detectors/detector-list.ts';
+import { memoryOf } from '../../../../../src/monitoring/all-detectors/detector-list.ts';
 import { haDetector } from '../../../../../src/monitoring/detectors/ha/index.ts';
 import { jobOf, NINE, Node } from './replicating-node.ts';
 

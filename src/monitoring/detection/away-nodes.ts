@@ -1,4 +1,4 @@
-import type { DetectorWorld } from '../../../core/alerts/news.ts';
+import type { DetectorWorld } from '../../core/alerts/news.ts';
 
 type NodeStates = Pick<DetectorWorld, 'nodes' | 'trouble'>;
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isNodeAway } from '../../../../../src/monitoring/detectors/nodes/away.ts';
+import { isNodeAway } from '../../../../src/monitoring/detection/away-nodes.ts';
 
 test.each([
   ['is healthy', { online: true }, false, false],
