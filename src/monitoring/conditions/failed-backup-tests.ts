@@ -5,11 +5,11 @@ import { isRecordOf, type TestRecord } from '../../core/backups/restore-tests/re
 import { failedTestOutcome } from '../../core/backups/restore-tests/summary.ts';
 import { backupTestOffer } from '../../core/backups/usable-backups.ts';
 import { HOUR, toSeconds } from '../../core/basics/time-units.ts';
+import type { SystemQuery } from '../../core/systems/system-query.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { guestPart, timePart } from '../../core/text/parts.ts';
 import { defineCondition } from '../detection/condition.ts';
 import { configQuery, GUEST_CONFIG_PATH, readGuestConfig } from '../detection/guest-configs.ts';
-import type { SystemQuery } from '../detection/system.ts';
 import type { Trouble } from '../detection/tracking.ts';
 import type { BackupCoverageMemory } from './backup-coverage.ts';
 
@@ -56,6 +56,8 @@ export const failedBackupTestsDetector = defineCondition<Memory, Told>({
       },
     };
   },
+  queries: failedTestQueries,
+  outcomes: failedTestOutcomes,
 });
 
 function troubleOf({ vmid, failure }: TestRecord, world: DetectorWorld): Trouble<Told>[] {
@@ -71,7 +73,7 @@ function troubleOf({ vmid, failure }: TestRecord, world: DetectorWorld): Trouble
   return [{ key, told: { vmid, why }, severity: 'warning', isQuiet: true, guest, offers, ...words }];
 }
 
-export function failedTestOutcomes({ failed }: Memory, { guests }: DetectorWorld): Outcome[] {
+function failedTestOutcomes({ failed }: Memory, { guests }: DetectorWorld): Outcome[] {
   return failed.flatMap(({ vmid, failure }) => {
     const guest = guests[vmid];
     return guest && failure ? failedTestOutcome({ vmid, type: guest.type, name: guest.name }, failure.why) : [];
@@ -79,8 +81,9 @@ export function failedTestOutcomes({ failed }: Memory, { guests }: DetectorWorld
 }
 
 /** A guest may have been rebuilt while the bot was not running. */
-export const failedTestQueries = ({ failed }: Memory, { guests }: DetectorWorld): SystemQuery[] =>
-  failed.flatMap(({ vmid }) => (guests[vmid] ? configQuery(guests[vmid], HOUR) : []));
+function failedTestQueries({ failed }: Memory, { guests }: DetectorWorld): SystemQuery[] {
+  return failed.flatMap(({ vmid }) => (guests[vmid] ? configQuery(guests[vmid], HOUR) : []));
+}
 
 /** Whether another guest has got the number since the test. */
 export function isOfEarlierGuest(record: TestRecord, { macs }: Memory, { since }: BackupCoverageMemory): boolean {

@@ -4,13 +4,13 @@ import { MISSING_MOUNTS_KEY, mountPointPart, type Outcome, withoutMountPoints } 
 import { HOUR, MINUTE } from '../../core/basics/time-units.ts';
 import { backupJobIncludes } from '../../core/pve/backup-jobs.ts';
 import { forgottenMountPoints } from '../../core/pve/copied-disks.ts';
+import type { SystemQuery } from '../../core/systems/system-query.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { linesAtMost } from '../../core/text/format.ts';
 import { guestPart, quoted } from '../../core/text/parts.ts';
 import { defineCondition } from '../detection/condition.ts';
 import { configQuery, GUEST_CONFIG_PATH, readGuestConfig } from '../detection/guest-configs.ts';
 import { guestList } from '../detection/guest-names.ts';
-import type { SystemQuery } from '../detection/system.ts';
 import type { Trouble, TroubleEnd } from '../detection/tracking.ts';
 
 /**
@@ -55,6 +55,8 @@ export const forgottenMountsDetector = defineCondition<Memory, Told>({
       endOf: (told) => endOf(told, world),
     };
   },
+  queries: (_memory, world) => forgottenMountQueries(world),
+  reviseOutcome: judgeByMountPoints,
 });
 
 const isInJob = (guest: ListedGuest, { backups }: DetectorWorld): boolean =>
@@ -111,13 +113,13 @@ function endOf({ vmids }: Told, world: DetectorWorld): TroubleEnd {
   return { ...endsAs(false), ...worded(title, ['A container or its job is gone.']) };
 }
 
-export function forgottenMountQueries(world: DetectorWorld): SystemQuery[] {
+function forgottenMountQueries(world: DetectorWorld): SystemQuery[] {
   const containers = Object.values(world.guests).filter((guest) => guest.type === 'lxc' && isInJob(guest, world));
   return containers.flatMap((guest) => configQuery(guest, HOUR));
 }
 
 /** A recent backup is good only if it has the container's data. */
-export function judgeByMountPoints(outcome: Outcome, memory: Memory, world: DetectorWorld): Outcome {
+function judgeByMountPoints(outcome: Outcome, memory: Memory, world: DetectorWorld): Outcome {
   const { question, guest, state } = outcome;
   if (!guest || question !== 'backup' || state !== 'good') return outcome;
   const keys = missingMounts(memory, guest.vmid, world).map(({ key }) => key);

@@ -65,6 +65,7 @@ export const survivalDetector = defineCondition<Memory, Told>({
       },
     };
   },
+  outcomes: survivalOutcomes,
 });
 
 /**

@@ -1,6 +1,7 @@
 import type { DetectedNews, DetectorWorld, News, NewsKind, Observation } from '../../core/alerts/news.ts';
 import type { Advice, CardText } from '../../core/chat/card.ts';
-import type { NodeQuestions, SystemName, SystemReport, SystemTrouble } from '../../core/systems/systems.ts';
+import type { SystemQuery } from '../../core/systems/system-query.ts';
+import type { SystemName, SystemReport, SystemTrouble } from '../../core/systems/systems.ts';
 import type { TroubleTiming } from './tracking.ts';
 
 /**
@@ -32,18 +33,6 @@ export interface SystemContext {
   /** The present, in epoch seconds. */
   readonly at: number;
   readonly world: DetectorWorld;
-}
-
-/** A query is due `every` seconds after it was last sent, and at once if the poll before did not list it. */
-export interface SystemQuery {
-  readonly endpoint: string;
-  readonly every: number;
-  /** The arguments of a question to the program on a node. */
-  readonly fields?: NodeQuestions[string];
-  /** It is wanted up to one interval early, so that it can wait for the next regular call to the nodes. */
-  readonly isEarly?: boolean;
-  /** Questions to the API with the same queue are asked one after the other. */
-  readonly queue?: string;
 }
 
 export interface SystemAssessment extends Omit<SystemReport, 'system' | 'part' | 'title' | 'troubles'> {
