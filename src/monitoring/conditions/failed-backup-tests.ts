@@ -5,11 +5,11 @@ import { isRecordOf, type TestRecord } from '../../core/backups/restore-tests/re
 import { failedTestOutcome } from '../../core/backups/restore-tests/summary.ts';
 import { backupTestOffer } from '../../core/backups/usable-backups.ts';
 import { HOUR, toSeconds } from '../../core/basics/time-units.ts';
-import type { SystemQuery } from '../../core/systems/system-query.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { guestPart, timePart } from '../../core/text/parts.ts';
 import { defineCondition } from '../detection/condition.ts';
 import { configQuery, GUEST_CONFIG_PATH, readGuestConfig } from '../detection/guest-configs.ts';
+import type { SystemQuery } from '../detection/system-query.ts';
 import type { Trouble } from '../detection/tracking.ts';
 import type { BackupCoverageMemory } from './backup-coverage.ts';
 

@@ -4,13 +4,13 @@ import { MISSING_MOUNTS_KEY, mountPointPart, type Outcome, withoutMountPoints } 
 import { HOUR, MINUTE } from '../../core/basics/time-units.ts';
 import { backupJobIncludes } from '../../core/pve/backup-jobs.ts';
 import { forgottenMountPoints } from '../../core/pve/copied-disks.ts';
-import type { SystemQuery } from '../../core/systems/system-query.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { linesAtMost } from '../../core/text/format.ts';
 import { guestPart, quoted } from '../../core/text/parts.ts';
 import { defineCondition } from '../detection/condition.ts';
 import { configQuery, GUEST_CONFIG_PATH, readGuestConfig } from '../detection/guest-configs.ts';
 import { guestList } from '../detection/guest-names.ts';
+import type { SystemQuery } from '../detection/system-query.ts';
 import type { Trouble, TroubleEnd } from '../detection/tracking.ts';
 
 /**

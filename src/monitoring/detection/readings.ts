@@ -2,11 +2,11 @@ import type { z } from 'zod';
 import type { Observation } from '../../core/alerts/news.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import { type Failed, plainFailure } from '../../core/failure.ts';
-import type { SystemQuery } from '../../core/systems/system-query.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { listFirstNames } from '../../core/text/format.ts';
 import { nodePart, quoted } from '../../core/text/parts.ts';
 import type { SystemContext } from './system.ts';
+import type { SystemQuery } from './system-query.ts';
 
 /** Keeps what each node last answered to one question of the verb `system.facts`. */
 

@@ -1,7 +1,7 @@
 import type { DetectedNews, DetectorWorld, News, NewsKind, Observation } from '../../core/alerts/news.ts';
 import type { Advice, CardText } from '../../core/chat/card.ts';
-import type { SystemQuery } from '../../core/systems/system-query.ts';
 import type { SystemName, SystemReport, SystemTrouble } from '../../core/systems/systems.ts';
+import type { SystemQuery } from './system-query.ts';
 import type { TroubleTiming } from './tracking.ts';
 
 /**

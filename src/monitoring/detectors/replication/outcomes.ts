@@ -2,7 +2,6 @@ import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import type { DetectorWorld } from '../../../core/alerts/news.ts';
 import type { Outcome, Verdict } from '../../../core/alerts/outcome.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
-import type { ReplicationMemory } from './index.ts';
 import {
   guestOfReplicationJob,
   isReplicationNodeAway,
@@ -11,6 +10,7 @@ import {
   replicationIncident,
   skewOfReplicationSource,
 } from './job.ts';
+import type { ReplicationMemory } from './memory.ts';
 
 /** Answers whether each replica is as recent as its schedule promises, with the verdicts that its alerts came from. */
 

@@ -1,8 +1,9 @@
 import fc from 'fast-check';
 import { expect, expectTypeOf, test } from 'vitest';
-import type { Course, Detector } from '../../../../src/core/alerts/news.ts';
+import type { Course } from '../../../../src/core/alerts/news.ts';
 import { allDetectors, followUpEndpoints } from '../../../../src/monitoring/all-detectors/detector-list.ts';
 import { QUORUM_FACTS_ENDPOINT } from '../../../../src/monitoring/conditions/corosync-links.ts';
+import type { Detector } from '../../../../src/monitoring/detection/detector.ts';
 import { isWebhookEndpoint } from '../../../../src/monitoring/detection/notification-text.ts';
 import { PlainDetectorDriver, recordings } from '../detector-driver.ts';
 import { newsOfCase } from '../recorded-cases.ts';

@@ -1,4 +1,4 @@
-import type { NodeQuestions } from './systems.ts';
+import type { NodeQuestions } from '../../core/systems/systems.ts';
 
 /** A query is due `every` seconds after it was last sent, and at once if the poll before did not list it. */
 export interface SystemQuery {
