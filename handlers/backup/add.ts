@@ -12,7 +12,8 @@ import {
   storageOption,
 } from '../options/index.ts';
 import { serverPruningLines } from './inventory/server-pruning.ts';
-import { type NewJobIntent, planNewBackupJob } from './job-changes/new-job.ts';
+import type { CoverIntent } from './job-changes/add-guests.ts';
+import { planNewBackupJob } from './job-changes/new-job.ts';
 
 export const backupAdd = defineCommand({
   name: 'backup add',
@@ -37,7 +38,7 @@ export const backupAdd = defineCommand({
   risk: 'disruptive',
   needsSsh: { verbs: ['backup.add'], unless: 'Sys.Modify' },
   version: 1,
-  plan: (wanted, context: PlanContext<NewJobIntent>) => planNewBackupJob(wanted, context),
+  plan: (wanted, context: PlanContext<CoverIntent>) => planNewBackupJob(wanted, context),
   preview: (plan) =>
     previewCard(plan, [
       `The job will run ${plan.intent.schedule} and write to ${plan.intent.storage}. Retention for each guest: ${plan.intent.keep}.`,

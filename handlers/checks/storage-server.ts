@@ -18,13 +18,6 @@ export const storageServerCheck = defineCheck({
   effects: ['interrupts'],
   async inspect(changes, context) {
     const guests = interruptedBy(changes, context).guests.flatMap(({ vmid }) => context.configured(vmid) ?? []);
-    const backup = context.changes.find((change) => change.kind === 'replace')?.backup;
-    for (const { id, settings } of backup ? await context.everything.backupStorages() : []) {
-      if (guests[0]?.status !== 'running' || !settings['server'] || !backup?.startsWith(`${id}:`)) continue;
-      const { served } = await findServedStorages(guests[0], new Map([[id, settings['server']]]), context);
-      const why = `The guest serves the storage ${id}, so its backup could not be read after the shutdown`;
-      if (served.length > 0) fail('conflict', { what: context.what, why, next: 'leave overwrite: out to get a copy' });
-    }
     const servers = answerOf(await attempt(() => context.everything.diskServers()));
     if (!servers) return { notes: ['Bascule cannot check whether this interrupts the server of a storage.'] };
     const found = await mapWithLimit(guests, (guest) => findServedStorages(guest, servers, context));
@@ -43,6 +36,25 @@ export const storageServerCheck = defineCheck({
       return { code: 'storage-server' as const, says, vmid: guest.vmid };
     });
     return { risks, notes };
+  },
+});
+
+/** A guest is shut down before it is overwritten, and so cannot serve the backup that is to replace it. */
+export const servesOwnBackupCheck = defineCheck({
+  name: 'serves-own-backup',
+  kinds: ['replace'],
+  async inspect(changes, context) {
+    for (const { vmid, backup } of changes) {
+      const guest = context.configured(vmid);
+      if (guest?.status !== 'running' || !backup) continue;
+      const storage = (await context.everything.backupStorages()).find(({ id }) => backup.startsWith(`${id}:`));
+      const server = storage?.settings['server'];
+      if (!storage || !server) continue;
+      const { served } = await findServedStorages(guest, new Map([[storage.id, server]]), context);
+      const why = `The guest serves the storage ${storage.id}, so its backup could not be read after the shutdown`;
+      if (served.length > 0) fail('conflict', { what: context.what, why, next: 'leave overwrite: out to get a copy' });
+    }
+    return {};
   },
 });
 

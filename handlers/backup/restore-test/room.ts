@@ -10,11 +10,10 @@ import { HOUR, toSeconds } from '../../../src/core/basics/time-units.ts';
 import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
 import type { BackupJob, Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { fail } from '../../../src/core/failure.ts';
+import { fail, unlessFailed } from '../../../src/core/failure.ts';
 import { isNodeMaintenance } from '../../../src/core/plans/locks.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import { formatAge, formatBytes, formatPercent } from '../../../src/core/text/format.ts';
-import { backupJobsIfPermitted } from '../../guest/backups.ts';
 import { freeMemoryOf } from '../../guest/placement/hardware.ts';
 import type { ResolvedCopy } from '../../guest/restore/plan-copy.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
@@ -90,7 +89,7 @@ async function whyNodeIsBusy(chosen: ResolvedCopy, context: PlanContext): Promis
     context.underWay(),
     everything.runningBackups(node),
     everything.guests(),
-    backupJobsIfPermitted(() => everything.backupJobs()),
+    unlessFailed(() => everything.backupJobs(), 'no-privilege'),
   ]);
   if (emptied.has(node)) return emptied.get(node)?.why;
   if (plans.some(isNodeMaintenance)) return 'A node is being drained, updated or rebooted';

@@ -1,11 +1,11 @@
 import type { Card, Fact } from '../../../src/core/chat/card.ts';
 import type { BackupJob } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
+import { unlessFailed } from '../../../src/core/failure.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import type { GuestRef } from '../../../src/core/pve/guest-label.ts';
 import { aside, cardText, commandText } from '../../../src/core/text/card-text.ts';
-import { backupJobsIfPermitted } from '../backups.ts';
 import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
 
 /**
@@ -17,7 +17,7 @@ export async function backupJobsCoveringCopy(
   { everything }: PlanContext,
 ): Promise<readonly BackupJob[]> {
   const { vmid, node, pool } = copy;
-  const jobs = await backupJobsIfPermitted(() => everything.backupJobs());
+  const jobs = await unlessFailed(() => everything.backupJobs(), 'no-privilege');
   const guest = pool ? { vmid, node, pool } : { vmid, node };
   return (jobs ?? []).filter((job) => job.enabled && backupJobIncludes(job, guest));
 }
@@ -28,7 +28,7 @@ const NO_JOB: Fact = { label: 'Later backups', value: 'no backup job covers this
 export async function withMissingJob(plan: PlanBody<GuestRestoreIntent>, { everything }: PlanContext) {
   const { intent, observations = [], target } = plan;
   if (isCopyIntent(intent) && !intent.gone && !intent.network) return plan;
-  const jobs = await backupJobsIfPermitted(() => everything.backupJobs());
+  const jobs = await unlessFailed(() => everything.backupJobs(), 'no-privilege');
   const isCovered = isCopyIntent(intent)
     ? intent.jobs?.length
     : jobs?.some(

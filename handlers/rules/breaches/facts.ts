@@ -7,11 +7,11 @@ import type {
   ReplicationJob,
   Storage,
 } from '../../../src/core/cluster/cluster.ts';
+import { unlessFailed } from '../../../src/core/failure.ts';
 import type { DiskCopyStatus } from '../../../src/core/systems/zfs-copies.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
-import { backupJobsIfPermitted } from '../../guest/backups.ts';
 import type { OldSnapshot } from './old-snapshots.ts';
 
 /** The house rules are checked against these facts, which are read once for all guests. */
@@ -45,7 +45,7 @@ export async function readRuleFacts(
   const nodesToAsk = new Set(listed.filter(({ vmid }) => replicates && !replicated.has(vmid)).map(({ node }) => node));
   const [services, backups, storages, answers] = await Promise.all([
     reader.haServices(),
-    backupJobsIfPermitted(() => reader.backupJobs()),
+    unlessFailed(() => reader.backupJobs(), 'no-privilege'),
     askEachNode(onlineNodes, async (name) => (nodesToAsk.has(name) ? reader.storages(name) : [])),
     mapWithLimit(listed, (guest) => attempt(() => reader.guestDetailFromConfig(guest))),
   ]);

@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest';
-import { backupJobsIfPermitted, disksNotBackedUp, volumesNotBackedUp } from '../../../handlers/guest/backups.ts';
+import { disksNotBackedUp, volumesNotBackedUp } from '../../../handlers/guest/backups.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
-import { backupJob, fakeView, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
-import { failing, silent } from '../../support/commands/outcomes.ts';
+import { fakeView, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 
 test.each([
   [
@@ -34,11 +33,4 @@ test('a backup leaves out excluded disks, devices and bind mounts', async () => 
   ] as const;
   expect(volumesNotBackedUp(volumes)).toEqual(['mp0 /cache', 'mp1 /dev/sdb', 'mp2 /photos']);
   expect(disksNotBackedUp({ ...guest, volumes })).toEqual(['mp0 /cache', 'mp1 /dev/sdb']);
-});
-
-test('jobs that the token may not see are unknown, and any other failure is passed on', async () => {
-  const jobs = [backupJob('nightly', [])];
-  expect(await backupJobsIfPermitted(async () => jobs)).toEqual(jobs);
-  expect(await backupJobsIfPermitted(failing('no-privilege'))).toBeUndefined();
-  await expect(backupJobsIfPermitted(silent)).rejects.toMatchObject({ failure: { kind: 'unavailable' } });
 });
