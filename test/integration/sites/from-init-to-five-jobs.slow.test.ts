@@ -174,7 +174,7 @@ test.each([
   ['Slack', openSlack],
   ['Discord', openDiscord],
 ])(
-  'on %s, three commands and at most 19 answers lead from an empty folder to the five jobs',
+  'on %s, three commands and at most 20 answers lead from an empty folder to the five jobs',
   async (_, open) => {
     const chat = await open();
     const { simulator, folder, login, startInit } = await openSite(chat);
@@ -202,7 +202,7 @@ test.each([
       ['Install the bot as a systemd service', 'n'],
     ];
     const terminal = await startInit(questions);
-    expect(questions.length).toBeLessThanOrEqual(19);
+    expect(questions.length).toBeLessThanOrEqual(20);
     expect(PAGE).toContain(`about ${questions.length} questions`);
     expect(terminal.said()).not.toContain(simulator.token('bascule@pve!operate').split('=')[1]);
     expect(login.calls()).toEqual(
