@@ -38,6 +38,7 @@ test('top of one node leaves out the guests of the others, and hidden ones', asy
 test('an old rate is unknown, and whoever may not list guests gets none', async () => {
   const old = await topOf({}, { traffic: [traffic(301, { disk: MIB, at: NOW / 1000 - 3600 })] });
   expect(old.lines).toContainEqual(expect.stringContaining('Disk and network are unknown'));
+  expect(old.table?.rows[0]).toEqual(['319 g19', 'ovh2', '19 % of 2 cores', '', '']);
   expect((await topOf({}, { may: (action) => action === 'node.list' })).table).toBeUndefined();
 });
 

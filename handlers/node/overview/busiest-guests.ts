@@ -17,6 +17,8 @@ interface Load extends Partial<Pick<GuestTraffic, 'disk' | 'network' | 'seconds'
   readonly cores: number | undefined;
 }
 
+const hasRates = ({ disk, network }: Load): boolean => disk !== undefined || network !== undefined;
+
 const formatRate = (rate: number | undefined) => (rate === undefined ? 'unknown' : formatChartValue(rate, 'bytes/s'));
 
 const MEASURES = [
@@ -55,6 +57,8 @@ export function describeBusiestGuests(
     const entries = leaders.map((load) => `${vmidAndName(load.guest)} ${measure.format(load)}`);
     return entries.length > 0 ? [`Busiest by ${measure.name}: ${entries.join(', ')}`] : [];
   });
+  // If no guest has rates, one line says so, and the rows do not repeat it.
+  const shown = loads.some(hasRates) ? MEASURES : MEASURES.filter(({ name }) => name === 'CPU');
   return {
     lines: [...gaps, describeRates(loads, now, context)],
     table: {
@@ -62,7 +66,7 @@ export function describeBusiestGuests(
       rows: busiest.map((load) => [
         vmidAndName(load.guest),
         load.guest.node,
-        ...MEASURES.map(({ format }) => format(load)),
+        ...MEASURES.map((measure) => (shown.includes(measure) ? measure.format(load) : '')),
       ]),
     },
     details,
@@ -70,7 +74,7 @@ export function describeBusiestGuests(
 }
 
 function describeRates(loads: readonly Load[], now: number, { monitoring }: ReadContext): string {
-  const measured = loads.filter(({ disk, network }) => disk !== undefined || network !== undefined);
+  const measured = loads.filter(hasRates);
   if (measured.length === 0) {
     const why = monitoring ? 'monitoring has not yet listed the guests twice in a row' : 'monitoring is off';
     return `Disk and network are unknown: ${why}.`;
