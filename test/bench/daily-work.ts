@@ -43,6 +43,9 @@ async function openSite(count: number): Promise<Simulator> {
   const nodes = demo.nodes.slice(0, 3);
   const world = { ...demo, nodes, guests, replication: [], ha: [], haRules: [], backupJobs };
   const simulator = await startSimulator({ pve: '9.2', world, taskMs: 1 });
+  // A backup that is older than its VM would be opened, since it may be an earlier guest's.
+  for (const { config } of simulator.world.state.guests.values())
+    if (config['meta']) config['meta'] = 'creation-qemu=10.0.2,ctime=1700000000';
   simulator.backups.addRunOfEachJob(lastNightOf(simulator.world));
   const access = {
     urls: simulator.urls,
