@@ -18,7 +18,7 @@ test.each([
   ['approval show zzzzzzzz', 'There is no request zzzzzzzz'],
   ['migrate matomo nope', 'no node nope'],
   ['show backups', 'Understood as'],
-  ['console matomo', 'Bascule cannot do that'],
+  ['console matomo', 'Console of CT 115 matomo'],
   ['reboot ovh22', 'did you mean node ovh2?'],
   ['powerof 115', 'shutdown vmid:115'],
   ['stop ovh2', 'node shutdown node:ovh2'],
