@@ -1,8 +1,12 @@
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import { appendFileSync, chmodSync, cpSync, existsSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { test as anyTest, describe, expect, onTestFinished } from 'vitest';
 import { openStore } from '../../adapters/store/index.ts';
+import { READY_LINES } from '../../src/cli/start.ts';
 import { root as repository } from '../integration/manual/pages.ts';
 import { CAN_INSTALL_SERVICE, standInForSystemd } from '../src/cli/systemd/systemd-stand-ins.ts';
 import { BUNDLED_MAIN } from '../support/bundled-main.ts';
@@ -66,6 +70,8 @@ describe('with systemd', () => {
     writeConfig(at('root/bot'));
     const installed = await type(`node '${repository}/bin/bascule.cjs' init --service`, { cwd: 'root/bot' });
     expect(installed.said).toContain('The service runs');
+    // The keys have names that init did not choose, so it leaves their originals to the admin.
+    for (const key of ['key-home', 'key-lab']) rmSync(at(`root/bot/${key}`));
     put('usr/lib/node_modules/bascule/mark', 'the old version');
     await switchNode('ovh4', 'off');
 
@@ -155,4 +161,29 @@ describe('with Compose', () => {
     expect((await type('bin/bascule-compose upgrade logins')).said).toBe('');
     expect((await type('bin/bascule-compose upgrade logins --last')).said).toMatch(/^(home ovh. root .*\n){4}lab pve /);
   });
+});
+
+anyTest('a running bot sends its first page after its files are gone', { timeout: 120_000 }, async () => {
+  const { folder, at } = openTempFolder();
+  const { writeConfig, slack } = await openTwoClusters(folder);
+  let pages = 0;
+  const pager = createServer((_, response) => {
+    pages += 1;
+    response.end('{}');
+  }).listen(0, '127.0.0.1');
+  await once(pager, 'listening');
+  onTestFinished(() => {
+    endAll();
+    pager.close();
+  });
+  const url = `http://127.0.0.1:${(pager.address() as AddressInfo).port}/page`;
+  writeConfig(at('bot'), { pagers: { phone: { url, service: 'webhook' } } });
+  cpSync(dirname(BUNDLED_MAIN), at('program'), { recursive: true });
+  const bot = run([process.execPath, at('program/main.mjs'), 'start'], { cwd: at('bot') });
+  await expect.poll(bot.out, { timeout: 60_000 }).toContain(READY_LINES.connected);
+
+  rmSync(at('program'), { recursive: true });
+  expect(pages).toBe(0);
+  slack.user('U000ALICE').says('/pve alert test severity:critical cluster:home', { channel: 'C000OPS' });
+  await expect.poll(() => pages, { timeout: 30_000 }).toBeGreaterThan(0);
 });

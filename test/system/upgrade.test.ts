@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
 import { startSimulator } from '../../adapters/simulator/index.ts';
 import { slackManifest } from '../../adapters/slack/manifest.ts';
@@ -198,29 +198,56 @@ test.runIf(IS_FULL_RUN)(
     expect(oldVersion).toMatch(/^0\.13\.0\+/);
 
     slack.clock.freeze();
-    const card = (words: string) => slack.messages('C000OPS').findLast((one) => slack.visibleText(one).includes(words));
-    async function requests() {
-      const store = new DatabaseSync(at('var/lib/bascule/bascule.sqlite'), { readOnly: true, timeout: 5000 });
-      const rows = store.prepare('select command, state from requests order by command').all();
-      store.close();
-      return Object.fromEntries(rows.map(({ command, state }) => [command, state]));
+    const seenBy = (as: string) => slack.messages('C000OPS', { as }).map((one) => slack.visibleText(one));
+    onTestFailed(() => console.log(seenBy('U000OSCAR').join('\n\n')));
+    const asks = (line: string) => slack.user('U000OSCAR').says(`/pve ${line} cluster:home`, { channel: 'C000OPS' });
+    const patiently = { timeout: 40_000, interval: 500 };
+    async function expectRequests(...wanted: string[]) {
+      function requests() {
+        const store = new DatabaseSync(at('var/lib/bascule/bascule.sqlite'), { readOnly: true, timeout: 5000 });
+        const rows = store.prepare('select command, state from requests order by command, state').all();
+        store.close();
+        return rows.map(({ command, state }) => `${command}: ${state}`);
+      }
+      await expect.poll(requests, patiently).toEqual(wanted);
     }
-    const patiently = { timeout: 60_000, interval: 500 };
     async function approve(words: string) {
-      await expect.poll(() => card(words) && slack.visibleText(card(words)!), patiently).toContain('Approve');
-      slack.user('U000ALICE').clicks(card(words)!, 'Approve');
+      const card = () =>
+        slack
+          .messages('C000OPS')
+          .findLast((one) => slack.visibleText(one).includes(words) && JSON.stringify(one.blocks).includes('"Approve'));
+      await expect.poll(card, patiently).toBeDefined();
+      slack.user('U000ALICE').clicks(card()!, 'Approve');
     }
-    const inTwoHours = new Date(Date.now() + 7_200_000).toISOString().slice(11, 16);
-    slack.user('U000OSCAR').says(`/pve node update ovh2 at:${inTwoHours} cluster:home`, { channel: 'C000OPS' });
-    await approve('update node ovh2');
-    slack.user('U000OSCAR').says('/pve ssh grant oscar 103 cluster:home', { channel: 'C000OPS' });
-    const waiting = { 'node update': 'approved', 'ssh grant': 'waiting' };
-    await expect.poll(requests, patiently).toEqual(waiting);
+    const keysIn = (vmid: number) =>
+      readFileSync(join(home.files(vmid), 'home/oscar-hub/.ssh/authorized_keys'), 'utf8');
+
+    asks('ssh grant oscar 103');
+    await approve('CT 103');
+    await expectRequests('ssh grant: done');
+    asks(`node update ovh2 at:${new Date(Date.now() + 7_200_000).toISOString().slice(11, 16)}`);
+    await approve('ovh2');
+    await expectRequests('node update: approved', 'ssh grant: done');
+    asks('ssh grant oscar 101');
+    const beforeUpgrade = ['node update: approved', 'ssh grant: done', 'ssh grant: waiting'];
+    await expectRequests(...beforeUpgrade);
     await switchNode('ovh4', 'off');
 
     copyRepository(at('root/new'), (file) => !file.startsWith('test/'));
     const upgrade = () => run(['bin/upgrade', '--yes'], { cwd: at('root/new'), env });
+    async function failToStartAndGoBack() {
+      const { botToken } = slack.world;
+      slack.world.botToken = 'xoxb-revoked';
+      const { out, ended } = upgrade();
+      expect([await ended, updatedNodes()], out()).toEqual([1, []]);
+      slack.world.botToken = botToken;
+      const [, wayBack] = /or go back:\n +sudo (.*)/.exec(out()) ?? [];
+      // It ends with the code of doctor, which finds the node that is off.
+      await type('root', [`${wayBack} || true`, 'systemctl show | grep -x ActiveState=active']);
+      expect(runningVersion(), out()).toBe(oldVersion);
+    }
     for (const [says, afterMs] of KILLS) {
+      if (says === '== Restarting') await failToStartAndGoBack();
       const { out, ended, child } = upgrade();
       await expect.poll(() => out().includes(says) || child.exitCode !== null, { timeout: 600_000 }).toBe(true);
       await sleep(afterMs);
@@ -245,24 +272,23 @@ test.runIf(IS_FULL_RUN)(
       ['ovh1', 'ovh2', 'ovh3', 'pve'],
     ]);
     expect(readdirSync(at('usr/local/lib'))).toEqual(['node_modules']);
-    expect(await requests()).toEqual(waiting);
-    console.log(out());
+    await expectRequests(...beforeUpgrade);
+    expect(keysIn(103)).toContain(ed25519('oscar'));
 
     await switchNode('ovh4', 'on');
     const [, lineForLater = ''] = /FAILED on ovh4\. .*?: (.*)/.exec(out()) ?? [];
     await type('root', [lineForLater]);
     expect(updatedNodes()).toContain('ovh4');
-    await approve('SSH');
-    await expect.poll(requests, patiently).toEqual({ ...waiting, 'ssh grant': 'done' });
-    const keys = readFileSync(join(home.files(103), 'home/oscar-hub/.ssh/authorized_keys'), 'utf8');
-    expect(keys).toContain(ed25519('oscar'));
+    await approve('CT 101');
+    const afterUpgrade = ['node update: approved', 'ssh grant: done', 'ssh grant: done'];
+    await expectRequests(...afterUpgrade);
+    expect(keysIn(101)).toContain(ed25519('oscar'));
 
     await type('root/old', [...WITHOUT_NPM_CI.map((line) => `${line} || true`), 'bascule audit verify']);
     expect(runningVersion()).toBe(oldVersion);
-    slack.user('U000ALICE').says('/pve ssh list cluster:home', { channel: 'C000OPS' });
-    const seen = () => slack.messages('C000OPS', { as: 'U000ALICE' }).map((one) => slack.visibleText(one));
-    const before = seen().length;
-    await expect.poll(() => seen().slice(before).join('\n'), patiently).toMatch(/oscar.*103|103.*oscar/);
-    expect(await requests()).toEqual({ ...waiting, 'ssh grant': 'done' });
+    const before = seenBy('U000OSCAR').length;
+    asks('ssh list');
+    await expect.poll(() => seenBy('U000OSCAR').slice(before).join('\n'), patiently).toMatch(/101.*103|103.*101/s);
+    await expectRequests(...afterUpgrade);
   },
 );
