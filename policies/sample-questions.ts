@@ -1,7 +1,14 @@
 import type { PolicyJson } from '@cedar-policy/cedar-wasm/nodejs';
 import { DAY, HOUR, MINUTE } from '../src/core/basics/time-units.ts';
 import type { PolicyCircumstances, PolicyQuestion, PolicyResource } from '../src/core/people/policy.ts';
-import { appliesToAction, countedRoles, mentionsOf, type PolicyMentions, textsLike } from './inspect.ts';
+import {
+  appliesToAction,
+  countedRoles,
+  mentionsOf,
+  type PolicyMentions,
+  resourceTypeInHead,
+  textsLike,
+} from './inspect.ts';
 import type { Policy } from './read.ts';
 import { actionAndGroups, type SchemaAction } from './schema.ts';
 
@@ -59,7 +66,12 @@ export class SampleQuestions {
     const namedSchedules = this.#mentions.entities('Automation');
     this.#schedules = schedules.filter(({ name }) => isForAllSchedules || namedSchedules.includes(name));
 
-    const candidates = actions.filter((action) => appliesToAction(policy.action, actionAndGroups(action)));
+    // A question about another type of resource would only cost time.
+    const type = resourceTypeInHead(policy);
+    const candidates = actions
+      .filter((action) => appliesToAction(policy.action, actionAndGroups(action)))
+      .map((action) => ({ ...action, on: action.on.filter((one) => one === (type ?? one)) }))
+      .filter(({ on }) => on.length > 0);
     const named = candidates.filter(({ action }) => this.#mentions.entities('Action').includes(action));
     if (named.length < candidates.length) {
       for (const action of named) candidates.push(...Array.from({ length: NAMED_ACTION_WEIGHT }, () => action));
