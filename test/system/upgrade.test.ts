@@ -200,7 +200,8 @@ test.runIf(IS_FULL_RUN)(
     slack.clock.freeze();
     const seenBy = (as: string) => slack.messages('C000OPS', { as }).map((one) => slack.visibleText(one));
     onTestFailed(() => console.log(seenBy('U000OSCAR').join('\n\n')));
-    const asks = (line: string) => slack.user('U000OSCAR').says(`/pve ${line} cluster:home`, { channel: 'C000OPS' });
+    const asks = (line: string, cluster = 'home') =>
+      slack.user('U000OSCAR').says(`/pve ${line} cluster:${cluster}`, { channel: 'C000OPS' });
     const patiently = { timeout: 40_000, interval: 500 };
     async function expectRequests(...wanted: string[]) {
       function requests() {
@@ -225,8 +226,8 @@ test.runIf(IS_FULL_RUN)(
     asks('ssh grant oscar 103');
     await approve('CT 103');
     await expectRequests('ssh grant: done');
-    asks(`node update ovh2 at:${new Date(Date.now() + 7_200_000).toISOString().slice(11, 16)}`);
-    await approve('ovh2');
+    asks(`node update all at:${new Date(Date.now() + 7_200_000).toISOString().slice(11, 16)}`, 'lab');
+    await approve('lab');
     await expectRequests('node update: approved', 'ssh grant: done');
     asks('ssh grant oscar 101');
     const beforeUpgrade = ['node update: approved', 'ssh grant: done', 'ssh grant: waiting'];
