@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -12,17 +12,10 @@ export const git = (...args: string[]): string => execFileSync('git', args, { cw
 
 const SOURCE = ['src', 'handlers', 'adapters', 'policies'];
 
-/**
- * Lists the released commits, newest first: those that are called "Release VERSION", and those that the list of
- * releases names. A new release is found by its subject, so nobody has to remember this file.
- */
+/** Lists the commits that are called "Release VERSION", newest first. */
 export function releasedCommits(): string[] {
   if (!hasHistory) return [];
-  const page = readFileSync(join(TODAY, 'docs/internals/maintaining.md'), 'utf8');
-  const listed = /^Version 0\.1\.0 is commit .*/m.exec(page)?.[0].match(/\b[0-9a-f]{7,40}\b/g);
-  if (!listed) throw new Error('docs/internals/maintaining.md has lost its list of releases');
-  const named = git('log', '--format=%H', '--extended-regexp', '--grep=^Release [0-9]+\\.[0-9]+\\.[0-9]+$').split('\n');
-  const commits = git('log', '--no-walk=sorted', '--format=%h', ...listed, ...named.filter(Boolean));
+  const commits = git('log', '--format=%h', '--extended-regexp', '--grep=^Release [0-9]+\\.[0-9]+\\.[0-9]+$');
   return commits.trim().split('\n');
 }
 

@@ -3,6 +3,11 @@ import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
 import { badMomentScenarioOf, describeScenario, nightScenarioOf } from './scenario.ts';
 import { playOutage } from './story.ts';
 
+// The power is cut while a disk is being sent, and just after two snapshots, of which one may include RAM. One VM has
+// an ISO image of the failed node, and another a cloud-init drive. By the cards' buttons alone, every guest must end
+// at home, unless HA's load balancer moves it. It must keep what it wrote since the failover, and its replication
+// must run.
+
 /** The first has two nodes, and in the second HA starts the guest whose send was cut. */
 const SAMPLE = IS_FULL_RUN ? [7, 2] : [7];
 

@@ -13,6 +13,10 @@ import { ChatUser } from './chat-user.ts';
 import type { GroundTruth } from './ground-truth.ts';
 import { BEGINNING, StoryWorld } from './story-world.ts';
 
+// Disks, monitors and managers of a 3/2 Ceph fail while the person drains, reboots and updates. The simulator knows
+// whether guests could still write. No plan without a warning may block them, and none may be refused while every
+// daemon is up.
+
 const NODES = ['pve1', 'pve2', 'pve3'];
 const DISKS = [0, 1, 2, 3, 4, 5].map((id) => `osd.${id}`);
 const MANAGERS = NODES.map((node) => `mgr.${node}`);

@@ -10,6 +10,10 @@ import type { GroundTruth } from './ground-truth.ts';
 import { clusterOf, GUESTS, guestsAtHome, type Scenario, upsetScenarioOf } from './scenario.ts';
 import { BEGINNING, StoryWorld } from './story-world.ts';
 
+// The pool of a running node is suspended, cannot be imported or comes back empty. The person tries `replication
+// renew`, `replication remove` and `destroy`, and then follows the cards. No replica may be deleted, and all guests
+// must run again.
+
 const FAILURES = ['cannot be imported', 'is suspended', 'comes back empty'] as const;
 const STORAGE = 'local-zfs';
 

@@ -11,6 +11,10 @@ import { GroundTruth } from './ground-truth.ts';
 import { clusterOf, GUESTS, guestsAtHome, type Scenario, upsetScenarioOf } from './scenario.ts';
 import { BEGINNING, StoryWorld } from './story-world.ts';
 
+// Each outage is played twice, and the admin recovers the guests by hand. One bot watches. The other is down, or
+// starts from an older or empty store. Both must name the same disabled jobs and lost changes as the disks show,
+// bring the guests home, and leave jobs alone that were only paused.
+
 const GAPS = [
   'is down throughout',
   'starts with an empty store',

@@ -12,7 +12,9 @@ import { textOf } from './channel.ts';
 import { ChatUser } from './chat-user.ts';
 import { BEGINNING, StoryWorld } from './story-world.ts';
 
-/** One node stays off throughout. Every alert that opens also ends, and nothing is green over a guest that is down. */
+// One or two nodes never return from a power cut, two power cuts in a row, or a loss of quorum. Each downtime must be
+// reported with its length, no node is “all back” while its guest is down, and in the end only the alerts about the
+// absent nodes are open.
 
 const OUTAGES = ['a power cut', 'two power cuts', 'a loss of quorum'] as const;
 const SECONDS_PER_TICK = 20;

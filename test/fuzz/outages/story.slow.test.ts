@@ -5,6 +5,13 @@ import { textOf } from './channel.ts';
 import { describeScenario, GUESTS, scenarioOf } from './scenario.ts';
 import { playOutage } from './story.ts';
 
+// A seed chooses an outage, a version of Proxmox, HA's rules and the behaviour of the person on call. The guests
+// write the time into a file every second. The person follows the cards, and restores the lost files.
+//
+// Afterwards, the test compares the statements on the cards with the files and with what HA did. It also fails if
+// advice led to a refusal or to a loss that no plan had named, or if an alert lacks the data for its statements.
+// Times may be off by 15 s, and an alert may be 75 s behind the cluster.
+
 test('after a power cut the cards are true, and whoever follows them gets the lost files back', async () => {
   const { violations, confirmed } = await playOutage(scenarioOf(0));
   expect(violations).toEqual([]);

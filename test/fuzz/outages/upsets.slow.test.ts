@@ -6,6 +6,13 @@ import { describeScenario, GUESTS, upsetScenarioOf } from './scenario.ts';
 import { playOutage } from './story.ts';
 import { OutageWorld } from './world.ts';
 
+// No guest may ever run twice, and the changes of a recovered guest may be deleted only by an approved plan that
+// names it. This test checks that where it is hardest. On two nodes, or on more with HA, the person uses `recover`
+// and `node return` for several guests. The seed chooses one of their steps: just before it begins or is recorded as
+// done, the node returns, the bot crashes, or both. The cards must then still lead back to normal. Where they have no
+// button, the person types what they ask for: closing a run whose result is unknown, starting a guest, or resuming a
+// job.
+
 /** In the first the node returns during `recover`, and in the second the bot crashes during `node return`. */
 const SAMPLE = [5, 7];
 /** In this one the node returns after a job was disabled, and before its guest is moved. */

@@ -6,6 +6,31 @@ import { describeScenario, scenarioOf } from './scenario.ts';
 import { playBackups } from './story.ts';
 import { DELETIONS } from './way-back.ts';
 
+// This plays four nights on one node and a simulated Backup Server, with a token that has today's privileges or those
+// of an earlier release. A seed chooses two failures, such as a crashed upload, a lost chunk or a failed sync. It
+// also chooses whether the server collects garbage, whether failed backups are deleted, and what hinders the bot in
+// the third night, such as lost rights or a crash. The test checks that:
+//
+// - every backup that a card shows as usable can be restored, unless no job of the server has met its bad chunk yet,
+//   in any backup;
+// - `backup list` shows every intact backup of a guest without known damage, `restore` picks the newest, and `backup
+//   delete` warns about the last;
+// - a destroy or rollback asks again if the backup on its card vanishes or fails before the approval, and the nightly
+//   backup voids no approval;
+// - no list calls a backup usable that lacks the VM's system disk, `restore` warns of it, and an excluded data disk
+//   raises nothing;
+// - after a successful restore of a container's file or folder, names, bytes, owners and modes equal those in the
+//   backup;
+// - any other restore names the cause of its failure and changes nothing, except for a file whose result says that
+//   its owner is unknown;
+// - `backup jobs` calls no more guests copied than a filtered sync has brought to a second datastore, also when one
+//   stops arriving;
+// - each lasting failure has an open alert within 67 minutes, which stays open until the failure is fixed and then
+//   ends.
+//
+// The clock jumps between a few polls, so this does not test how soon an alert comes. A new kind of lasting failure
+// also needs an entry in `failures.ts`. The sample in the slow tests fails if it leaves one of these rules untested.
+
 /**
  * These seeds have every kind of token, and put every rule to the test. In 1353, a backup fails its verification and is
  * deleted, without a garbage collection. The last damages one backup twice.

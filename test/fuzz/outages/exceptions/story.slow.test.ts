@@ -7,6 +7,21 @@ import { type Nodes, PROBLEMS } from './problems.ts';
 import { describeScenario, scenarioOf } from './scenario.ts';
 import { playExceptions } from './story.ts';
 
+// This checks both sides of an exception on one host, two nodes and three nodes. A seed chooses a problem, one of six
+// ways to accept it, and what happens next: it stays, ends, comes back or gets worse. `ground-truth.ts` compares the
+// simulator's state with the one that was accepted, and uses none of the bot's rules. The test checks that:
+//
+// - whatever is worse mentions and pages people as soon as in the same story without the exception, which is played
+//   for comparison;
+// - a regular absence that lasts over four times as long is told by its end;
+// - everything else calls nobody after one declaration, except that the guests of a power cut are named on their
+//   return, outside a maintenance window;
+// - nothing worse and nothing in a maintenance window gets a green tick, and that no summary is green beside an open
+//   error.
+//
+// Add a new kind of alert to `problems.ts` and `ground-truth.ts`, or give a reason in `left-out.ts`. The bot has no
+// node program in these stories, so the alerts that need one are left out.
+
 // Monitoring spreads its questions at random, and two stories can be compared only if they ask at the same times.
 beforeEach(() => {
   const random = vi.spyOn(Math, 'random').mockReturnValue(0.5);

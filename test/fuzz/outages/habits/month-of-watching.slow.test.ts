@@ -7,6 +7,12 @@ import { FULL_STORAGE, LINE_DROPS, MONTH, momentOf, NAS_SLEEPS, REBOOTS_IN_TURN,
 import { type Team, withTeam } from './team.ts';
 import { setUpToWatch } from './watch-setup.ts';
 
+// This plays one host and two nodes, with and without SSH, using the config, token and node rights that `bascule
+// init` produces for `watch`. The line drops and a NAS sleeps every night, and the team declares one at once and the
+// other in the morning. The seed adds slow storages and pools for up to six hours, real hangs and failed disks, and a
+// power cut ends the month. Each real fault must be posted. Mere slowness may cost a warning only without SSH, and a
+// mention only for a pool that stays slow. `BASCULE_DAYS=6` sets the length, and runs all four sites.
+
 const SITES = [
   { name: 'one host without SSH', nodes: 1, hasSsh: false },
   { name: 'two nodes with SSH', nodes: 2, hasSsh: true },

@@ -4,6 +4,18 @@ import { COMMANDS } from './oracle.ts';
 import { describeScenario, scenarioOf } from './scenario.ts';
 import { playHangs } from './story.ts';
 
+// This checks what green means on two nodes and a Backup Server. A seed lets one or two kinds of task hang, fail or
+// never begin, or deletes backups, sometimes before the bot's first start. The test reads only the simulated servers
+// and the words on the cards. It checks that:
+//
+// - the first card, the daily report and the lists have no green tick while a guest is down or a backup, replica or
+//   job is overdue, and that the lists get it back once all is fixed;
+// - an open alert or the first card names each such problem within its time limit in `ground-truth.ts`;
+// - no printed age is too small, and no open card keeps a duration for more than an hour;
+// - a healthy day and a slow backup that makes progress raise no alert.
+//
+// The bot polls seldom, and more often as a limit approaches.
+
 /** Between them, these seeds make each of the four answers bad. The first has only a slow backup, and in the next two the bot comes late. */
 const SAMPLE = [41, 21, 15, 32];
 
