@@ -1,5 +1,6 @@
 import type { Guest, Node } from '../src/core/cluster/cluster.ts';
 import { defineCommand } from '../src/core/commands/command.ts';
+import { refusingAs } from '../src/core/failure.ts';
 import { GUEST_NOUN } from '../src/core/pve/type-words.ts';
 import { formatPercent, formatUsedOfTotal } from '../src/core/text/format.ts';
 import { lastSeenNodeCard, lastSeenNodeList } from './cluster/last-seen/cards.ts';
@@ -26,7 +27,10 @@ export const top = defineCommand({
   async answer({ node: wanted }, context) {
     const { may, reader } = context;
     const [allNodes, allGuests] = await Promise.all([reader.nodes(), reader.guests()]);
-    const only = wanted === undefined ? undefined : requireNode(allNodes, wanted, `Node ${wanted} was not shown`);
+    const only =
+      wanted === undefined
+        ? undefined
+        : refusingAs(`Node ${wanted} was not shown`, () => requireNode(allNodes, wanted));
     const nodes = only ? [only] : allNodes;
     const mayList = { lxc: may(`${GUEST_NOUN.lxc}.list`), qemu: may(`${GUEST_NOUN.qemu}.list`) };
     // Proxmox goes on listing the last load of the guests of a node that no longer reports.

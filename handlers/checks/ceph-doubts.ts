@@ -2,7 +2,7 @@ import { MINUTE } from '../../src/core/basics/time-units.ts';
 import { defineCheck } from '../../src/core/changes/check.ts';
 import { hasStages } from '../../src/core/changes/stages.ts';
 import type { Fact } from '../../src/core/chat/card.ts';
-import { fail } from '../../src/core/failure.ts';
+import { throwRefusal } from '../../src/core/failure.ts';
 import { doubtsAboutCephWithout } from '../../src/core/pve/node-needed.ts';
 import { describeUnplacedMonitors } from '../../src/core/systems/ceph.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
@@ -16,7 +16,7 @@ const WAIT_FOR_CEPH = 15 * MINUTE;
 export const cephDoubtsCheck = defineCheck({
   name: 'ceph-doubts',
   kinds: ['node-off', 'node-emptied'],
-  async inspect(changes, { everything, plan, previous, earlierStages, what }) {
+  async inspect(changes, { everything, plan, previous, earlierStages }) {
     const ceph = await everything.ceph();
     if (!ceph) return {};
     const doubts = changes.slice(0, 1).flatMap(({ node }) => doubtsAboutCephWithout(node, ceph));
@@ -28,7 +28,7 @@ export const cephDoubtsCheck = defineCheck({
     const isUnderWay = earlierStages === undefined;
     if (awaited.length > 0 && isUnderWay) {
       const next = cardText`check Ceph: ${asCode('{root}system show ceph')}`;
-      fail('conflict', { what, why: describe(awaited), next, passesWithin: WAIT_FOR_CEPH });
+      throwRefusal('conflict', { why: describe(awaited), next, passesWithin: WAIT_FOR_CEPH });
     }
     const remarks = describeUnplacedMonitors(ceph).filter(() => !named.some(({ code }) => code === 'monitors'));
     if (ceph.isLayoutUnknown) remarks.push('Its pools cannot be read, so they were not checked and noout is not set');

@@ -3,7 +3,7 @@ import { confirmedEffects } from '../../src/core/changes/change-effects.ts';
 import { type CheckContext, type CheckFindings, defineCheck } from '../../src/core/changes/check.ts';
 import type { CardText } from '../../src/core/chat/card.ts';
 import type { GuestDetail, Storage, Volume } from '../../src/core/cluster/cluster.ts';
-import { fail } from '../../src/core/failure.ts';
+import { refusingAs, throwRefusal } from '../../src/core/failure.ts';
 import { haServiceFor } from '../../src/core/ha/ha.ts';
 import { haAllowsNode } from '../../src/core/ha/ha-moves.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
@@ -41,51 +41,52 @@ interface ArrivingDisk {
   readonly replicate: boolean;
   /** The storage of the disk that had the key, and stays there as an unused one. */
   readonly source?: Storage | undefined;
-  readonly what: string;
 }
 
 async function inspectArrival(change: Arrival, context: CheckContext): Promise<CheckFindings> {
   const { everything } = context;
   const guest = context.configured(change.vmid);
   if (!guest) return {};
-  const what = refusalTitleFor(guest, context);
   const [storages, jobs] = await Promise.all([everything.storages(guest.node), everything.replicationJobs()]);
   const storage = storages.find(({ id, active }) => id === change.storage && active);
-  if (!storage)
-    return fail('unavailable', {
-      what,
-      why: `Storage ${change.storage} is not active on ${guest.node}`,
-      next: 'check the storage in Proxmox',
-    });
-  const old = guest.volumes.find(({ key }) => key === change.disk);
-  const disk: ArrivingDisk = {
-    kind: change.kind,
-    guest,
-    storage,
-    what,
-    bytes: bytesNeededFor(change, guest, old),
-    replicate: change.kind === 'move-disk' ? (old?.replicate ?? true) : change.replicate,
-    source: storages.find(({ id }) => id === old?.storage),
-  };
-  assertRoom(disk, storage, guest.node);
-  const targets = jobs.filter((job) => job.guest === guest.vmid && !job.removing).map(({ target }) => target);
-  const isCopied = targets.length > 0 && judgeDiskReplication(disk, storage) === 'copied';
-  const risks = [...(await replicationDangers(disk, targets, context)), ...(await haDangers(disk, isCopied, context))];
-  const riskCodes = risks.map(({ code }) => code);
-  const hasFailover = targets.length > 0 || !usesLocalDisk(guest, storages);
-  const actions =
-    hasFailover && confirmedEffects(change, riskCodes).includes('ends-failover') ? [asHaRemoval(guest)] : [];
-  if (change.kind === 'attach-disk')
-    return { actions, risks: risks.map((danger) => ({ ...danger, vmid: guest.vmid })) };
-  if (disk.bytes === undefined || storage.free === undefined)
-    risks.push({ code: 'room-unknown', says: `Whether the disk fits on ${storage.id} is not known.` });
-  const free = storage.free === undefined ? 'unknown' : formatBytes(storage.free);
-  return {
-    risks: risks.map((danger) => ({ ...danger, vmid: guest.vmid })),
-    actions,
-    observations: [{ label: `Free on ${storage.id}`, value: free }],
-    notes: isCopied ? [`The next replication copies the whole disk to ${targets.join(' and ')}.`] : [],
-  };
+  return refusingAs(refusalTitleFor(guest, context), async () => {
+    if (!storage)
+      return throwRefusal('unavailable', {
+        why: `Storage ${change.storage} is not active on ${guest.node}`,
+        next: 'check the storage in Proxmox',
+      });
+    const old = guest.volumes.find(({ key }) => key === change.disk);
+    const disk: ArrivingDisk = {
+      kind: change.kind,
+      guest,
+      storage,
+      bytes: bytesNeededFor(change, guest, old),
+      replicate: change.kind === 'move-disk' ? (old?.replicate ?? true) : change.replicate,
+      source: storages.find(({ id }) => id === old?.storage),
+    };
+    assertRoom(disk, storage, guest.node);
+    const targets = jobs.filter((job) => job.guest === guest.vmid && !job.removing).map(({ target }) => target);
+    const isCopied = targets.length > 0 && judgeDiskReplication(disk, storage) === 'copied';
+    const risks = [
+      ...(await replicationDangers(disk, targets, context)),
+      ...(await haDangers(disk, isCopied, context)),
+    ];
+    const riskCodes = risks.map(({ code }) => code);
+    const hasFailover = targets.length > 0 || !usesLocalDisk(guest, storages);
+    const actions =
+      hasFailover && confirmedEffects(change, riskCodes).includes('ends-failover') ? [asHaRemoval(guest)] : [];
+    if (change.kind === 'attach-disk')
+      return { actions, risks: risks.map((danger) => ({ ...danger, vmid: guest.vmid })) };
+    if (disk.bytes === undefined || storage.free === undefined)
+      risks.push({ code: 'room-unknown', says: `Whether the disk fits on ${storage.id} is not known.` });
+    const free = storage.free === undefined ? 'unknown' : formatBytes(storage.free);
+    return {
+      risks: risks.map((danger) => ({ ...danger, vmid: guest.vmid })),
+      actions,
+      observations: [{ label: `Free on ${storage.id}`, value: free }],
+      notes: isCopied ? [`The next replication copies the whole disk to ${targets.join(' and ')}.`] : [],
+    };
+  });
 }
 
 function usesLocalDisk({ volumes }: GuestDetail, storages: readonly Storage[]): boolean {
@@ -99,12 +100,11 @@ function bytesNeededFor(change: Arrival, guest: GuestDetail, old: Volume | undef
   return change.kind === 'add-disk' ? change.bytes : old && bytesToCopy(guest, old);
 }
 
-function assertRoom({ bytes, guest, what }: ArrivingDisk, { free, id }: Storage, node: string): void {
+function assertRoom({ bytes, guest }: ArrivingDisk, { free, id }: Storage, node: string): void {
   if (bytes === undefined || free === undefined || bytes <= free) return;
   let why = `${formatBytes(bytes)} do not fit: ${formatBytes(free)} free on ${id} of ${node}`;
   if (node !== guest.node) why += ', where it is replicated to';
-  fail('conflict', {
-    what,
+  throwRefusal('conflict', {
     why,
     next: cardText`free space there: ${asCode(`{root}storage space node:${node} storage:${id}`)}`,
   });
@@ -116,7 +116,7 @@ async function replicationDangers(
   targets: readonly string[],
   context: CheckContext,
 ): Promise<PlanDanger[]> {
-  const { guest, source, storage, what } = disk;
+  const { guest, source, storage } = disk;
   if (targets.length === 0) return [];
   const risks: PlanDanger[] = [];
   if (source && judgeDiskReplication({ replicate: true }, source) === 'fails-job') {
@@ -130,8 +130,7 @@ async function replicationDangers(
     return [...risks, { code: 'disk-not-replicated', says }];
   }
   if (replication === 'fails-job')
-    fail('conflict', {
-      what,
+    throwRefusal('conflict', {
       why: `The guest is replicated to ${targets.join(' and ')}, and disks on ${storage.id} (${storage.type}) cannot be`,
       next: describeWayWithoutReplication(disk),
     });
@@ -145,8 +144,7 @@ async function replicationDangers(
     else if (there) assertRoom(disk, there, node);
     else if (!storages) risks.push({ code: `storage-unknown:${node}`, says: describeUnread(node, storage) });
     else
-      fail('conflict', {
-        what,
+      throwRefusal('conflict', {
         why: `The guest is replicated to ${node}, which has no active storage ${storage.id}`,
         next:
           disk.kind === 'attach-disk'

@@ -1,7 +1,7 @@
 import type { ChangeOf, PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { CardText } from '../../src/core/chat/card.ts';
-import { fail } from '../../src/core/failure.ts';
+import { throwRefusal } from '../../src/core/failure.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
 import { type EmptiedNode, readEmptiedNodes } from '../node/drain/emptied-nodes.ts';
@@ -31,7 +31,7 @@ export const emptiedNodeCheck = defineCheck({
       // The only replica may lie there, and the guest is down until it is recovered.
       if (recovered.has(change.vmid))
         return [{ code: 'emptied-node', says: `${found.why}. Make sure that it stays on.`, vmid: change.vmid }];
-      return fail('conflict', { what: context.what, why: found.why, next: adviceFor(change, found) });
+      return throwRefusal('conflict', { why: found.why, next: adviceFor(change, found) });
     });
     return { risks };
   },

@@ -1,6 +1,6 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
-import { fail } from '../../src/core/failure.ts';
+import { throwRefusal } from '../../src/core/failure.ts';
 import { ARM_HA, haServiceFor } from '../../src/core/ha/ha.ts';
 import { UNKNOWN_ARMING } from '../../src/core/ha/ha-moves.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
@@ -19,7 +19,7 @@ export const haArmedCheck = defineCheck({
     return true;
   },
   async inspect(changes, context) {
-    const { everything, what } = context;
+    const { everything } = context;
     const [{ arming }, services] = await Promise.all([everything.haManager(), everything.haServices()]);
     if (arming === 'armed') return {};
     const orders = changes.filter((change) => {
@@ -30,8 +30,7 @@ export const haArmedCheck = defineCheck({
     if (orders.length === 0) return {};
     if (arming === 'unknown') return { risks: [MAY_NOT_ACT] };
     if (arming === 'ignore' && orders.every((order) => bypassesHa(order, context))) return { risks: [MAY_BE_UNDONE] };
-    return fail('conflict', {
-      what,
+    return throwRefusal('conflict', {
       why: 'This needs HA to act, but HA is disarmed for the whole cluster',
       next: cardText`when the work for which it was disarmed is finished, run on a node: ${asCode(ARM_HA)}`,
     });

@@ -1,9 +1,9 @@
-import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import { defineCheck } from '../../src/core/changes/check.ts';
 import { setsNoHaState } from '../../src/core/changes/common-changes.ts';
 import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { CardText } from '../../src/core/chat/card.ts';
 import type { GuestDetail } from '../../src/core/cluster/cluster.ts';
-import { fail } from '../../src/core/failure.ts';
+import { throwRefusal } from '../../src/core/failure.ts';
 import { haSid, type NodePreference } from '../../src/core/ha/ha.ts';
 import { ANY_NODE, mayHaveOldDisks, STARTS_WITH_OLD_DATA } from '../../src/core/ha/survival.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
@@ -64,8 +64,7 @@ export const haCanStartCheck = defineCheck({
     );
     const risks = await allInSlices(concerned, async (listed) => {
       const [guest, facts] = await readGuestWithFailoverFacts(listed, everything);
-      if (haChanges.some(({ vmid, how }) => vmid === guest.vmid && how === 'add'))
-        assertCanRunElsewhere(guest, facts, context);
+      if (haChanges.some(({ vmid, how }) => vmid === guest.vmid && how === 'add')) assertCanRunElsewhere(guest, facts);
       const ofGuest = [...failoverDangers(guest, after.get(guest.vmid) ?? ANY_NODE, facts)];
       if (losingFailover.includes(listed))
         ofGuest.push({
@@ -82,7 +81,7 @@ export const haCanStartCheck = defineCheck({
 const allowsOneNode = ({ nodes, strict }: NodePreference = ANY_NODE): boolean => strict && nodes.length === 1;
 
 /** Under HA a guest that can run on no other node only gains the dangers of fencing. */
-function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts, { what }: CheckContext): void {
+function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts): void {
   const others = survivalOf(guest, facts).standbys();
   if (others.some(({ lacks }) => !lacks)) return;
   const isUp = (node: string) => facts.nodes.some(({ name, online }) => name === node && online);
@@ -96,7 +95,7 @@ function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts, { what 
   if (!nearest?.lacks) return;
   const lack = nearest.lacks;
   const refuse = (next: CardText) =>
-    fail('conflict', { what, why: `The guest can run only on ${guest.node}: ${lack.why}`, next });
+    throwRefusal('conflict', { why: `The guest can run only on ${guest.node}: ${lack.why}`, next });
   if (lack.kind !== 'disk' || lack.next) refuse(lack.next ?? 'leave it without HA, or give another node what it lacks');
   if (lack.pending) refuse(waitForFirstCopy(lack.pending));
   if (lack.paused) refuse(adviceToEnableJob(lack.paused, nearest.node));

@@ -1,6 +1,6 @@
 import { type ChangeOf, isGuestChange } from '../../src/core/changes/change.ts';
 import { defineCheck } from '../../src/core/changes/check.ts';
-import { fail } from '../../src/core/failure.ts';
+import { throwRefusal } from '../../src/core/failure.ts';
 import { haServiceFor, haSid } from '../../src/core/ha/ha.ts';
 import { haPlacementOf, readHaView } from '../../src/core/ha/ha-moves.ts';
 
@@ -9,7 +9,7 @@ export const haPartnersCheck = defineCheck({
   name: 'ha-partners',
   kinds: ['move', 'stop'],
   concerns: (change: ChangeOf<'move' | 'stop'>) => change.kind === 'move' || change.how === 'shutdown',
-  async inspect([own], { joint, everything, label, what }) {
+  async inspect([own], { joint, everything, label }) {
     if (!joint || !own) return {};
     const [changes, guests, ha] = await Promise.all([joint.changes, everything.guests(), readHaView(everything)]);
     const { together = [], apart = [] } = haPlacementOf(ha, own.vmid) ?? {};
@@ -26,10 +26,13 @@ export const haPartnersCheck = defineCheck({
     const place = managed.findIndex(({ change }) => change.vmid === own.vmid);
     for (const { change, sid, name } of managed.filter((_, index) => index < place)) {
       if (together.includes(sid))
-        fail('conflict', { what, why: `HA moves it along with ${name}`, next: 'leave it out: it moves all the same' });
+        throwRefusal('conflict', {
+          why: `HA moves it along with ${name}`,
+          next: 'leave it out: it moves all the same',
+        });
       if (apart.includes(sid) && change.kind === 'move' && change.target === own.target) {
         const why = `An HA rule keeps it apart from ${name}, which would move to ${own.target ?? 'that node'} too`;
-        fail('conflict', { what, why, next: 'move it to another node' });
+        throwRefusal('conflict', { why, next: 'move it to another node' });
       }
     }
     return {};

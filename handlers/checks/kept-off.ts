@@ -1,7 +1,7 @@
 import { type KeepOffOrder, keepOffLine } from '../../src/core/alerts/keep-off.ts';
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
-import { fail } from '../../src/core/failure.ts';
+import { throwRefusal } from '../../src/core/failure.ts';
 import { haSid } from '../../src/core/ha/ha.ts';
 import { haMovesBecause, haMoveTo, readHaView, withHaService, withHaSettings } from '../../src/core/ha/ha-moves.ts';
 import { otherNodeOfJob } from '../../src/core/ha/old-copies.ts';
@@ -42,7 +42,7 @@ export const keptOffCheck = defineCheck({
     if (orders.length === 0) return {};
     const neededNodes = await Promise.all(changes.map((change) => neededNode(change, context)));
     const violated = orders.find(({ node }) => neededNodes.includes(node));
-    if (violated) refuse(violated, context);
+    if (violated) refuse(violated);
     const lines = (await Promise.all(orders.map((order) => warningLines(order, changes, context)))).flat();
     if (lines.length === 0) return { risks: [] };
     return { risks: [{ code: 'kept-off', says: lines.join(' ') }] };
@@ -62,9 +62,8 @@ async function neededNode(change: NodeBoundChange, context: CheckContext): Promi
   return 'node' in change ? change.node : undefined;
 }
 
-function refuse({ node, alert }: KeepOffOrder, { what }: CheckContext): never {
-  return fail('conflict', {
-    what,
+function refuse({ node, alert }: KeepOffOrder): never {
+  return throwRefusal('conflict', {
     why: `this needs ${node}, which must not be started or reconnected yet`,
     next: cardText`read what has to be done first: ${asCode(`{root}alert show ${alert}`)}`,
     nodes: [node],

@@ -1,7 +1,7 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { GuestDetail } from '../../src/core/cluster/cluster.ts';
-import { fail } from '../../src/core/failure.ts';
+import { fail, refusingAs } from '../../src/core/failure.ts';
 import type { FileFacts } from '../../src/core/node-program/nodes.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
@@ -42,7 +42,9 @@ async function checkPath(
     if (kind === 'add-disk' && (await canLookOnceItRuns(guest, path, context))) {
       const { next, offers } = stoppedContainerObstacle(guest);
       const why = `The container is stopped, and only while it runs can Bascule see whether the new disk would hide files at ${path}`;
-      refuseForObstacle({ why, next: cardText`${next}, and ask again`, offers }, refusalTitleFor(guest, context));
+      refusingAs(refusalTitleFor(guest, context), () =>
+        refuseForObstacle({ why, next: cardText`${next}, and ask again`, offers }),
+      );
     }
     const says = `Whether ${path} is empty is not known: ${seen.failed}. The new disk hides all that is there, also from backups.`;
     return [{ code: 'mount-point-unknown', says, vmid }];

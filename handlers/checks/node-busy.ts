@@ -4,7 +4,7 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { CardText } from '../../src/core/chat/card.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
-import { fail } from '../../src/core/failure.ts';
+import { throwRefusal } from '../../src/core/failure.ts';
 import {
   describeRemainingGuests,
   isGuestMigrating,
@@ -27,7 +27,7 @@ export const nodeBusyCheck = defineCheck({
 });
 
 async function assertIdle(node: string, context: CheckContext): Promise<void> {
-  const { everything, what } = context;
+  const { everything } = context;
   const [allGuests, guestsOfNode, services, named, plans] = await Promise.all([
     everything.guests(),
     everything.guestsOf(node),
@@ -37,16 +37,14 @@ async function assertIdle(node: string, context: CheckContext): Promise<void> {
   ]);
   const moving = allGuests.filter((guest) => guest.node !== node && isGuestMigrating(guest, services));
   if (moving[0])
-    fail('conflict', {
-      what,
+    throwRefusal('conflict', {
       why: `Proxmox is moving ${named(moving)}, perhaps to this node`,
       next: whenToRetry(moving[0], context),
       passesWithin: secondsToWaitFor(moving[0]),
     });
   const inUnknownState = guestsOfNode.filter(({ status }) => status === 'unknown');
   if (inUnknownState.length > 0)
-    fail('unavailable', {
-      what,
+    throwRefusal('unavailable', {
       why: `It is unknown whether ${named(inUnknownState)} runs`,
       next: 'try again in a minute',
     });
@@ -54,8 +52,7 @@ async function assertIdle(node: string, context: CheckContext): Promise<void> {
     ({ because, guest }) => because !== 'runs' && !locksThatPass(context).includes(guest.lock ?? ''),
   );
   if (busy[0])
-    fail('conflict', {
-      what,
+    throwRefusal('conflict', {
       why: describeRemainingGuests(node, busy, named).join('\n'),
       next: whenToRetry(busy[0].guest, context),
       passesWithin: secondsToWaitFor(busy[0].guest),
@@ -63,8 +60,7 @@ async function assertIdle(node: string, context: CheckContext): Promise<void> {
   // A reboot starts its own guests again, and whoever comes next waits for its lock.
   const otherRuns = plans.filter((plan) => !changesOfPlan(plan).some(({ kind }) => kind === 'node-off'));
   if (otherRuns.flatMap(({ current }) => changesOfPlan(current)).some((change) => bringsGuest(change, node)))
-    fail('conflict', {
-      what,
+    throwRefusal('conflict', {
       why: `Another run is about to put a guest on ${node}, or to start one there`,
       next: cardText`try again when that has ended: ${asCode('{root}approval list')}`,
       passesWithin: 15 * MINUTE,

@@ -1,5 +1,5 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
-import { fail } from '../../src/core/failure.ts';
+import { throwRefusal } from '../../src/core/failure.ts';
 import type { PlanGuard } from '../../src/core/plans/plan.ts';
 import { reasonsNodeIsNeeded, usesHa } from '../../src/core/pve/node-needed.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
@@ -17,7 +17,7 @@ export const nodeSpareCheck = defineCheck({
 });
 
 async function assertNodeCanLeave(node: string, context: CheckContext): Promise<PlanGuard> {
-  const { everything, what } = context;
+  const { everything } = context;
   const [nodes, membership, ceph, services, emptied] = await Promise.all([
     everything.nodes(),
     readVotesAfterMoves(node, context),
@@ -28,8 +28,7 @@ async function assertNodeCanLeave(node: string, context: CheckContext): Promise<
   const [need] = reasonsNodeIsNeeded(node, { nodes, membership, ceph, mayLoseQuorum: !usesHa(services) });
   if (need) {
     const next = need.code === 'quorum' ? 'add a node or a QDevice first' : 'fix that first: one node at a time';
-    fail('conflict', {
-      what,
+    throwRefusal('conflict', {
       why: need.why,
       next: need.next ?? next,
       nodes: 'any',
@@ -37,6 +36,6 @@ async function assertNodeCanLeave(node: string, context: CheckContext): Promise<
     });
   }
   const other = [...emptied.values()].find((candidate) => candidate.node !== node);
-  if (other) fail('conflict', { what, why: other.why, next: cardText`one node at a time; ${other.next}` });
+  if (other) throwRefusal('conflict', { why: other.why, next: cardText`one node at a time; ${other.next}` });
   return `spare:${node}`;
 }

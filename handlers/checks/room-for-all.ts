@@ -1,7 +1,7 @@
 import { cachePerObject } from '../../src/core/basics/cache-per-object.ts';
 import type { PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
-import { fail, unlessFailed } from '../../src/core/failure.ts';
+import { throwRefusal, unlessFailed } from '../../src/core/failure.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { formatBytes } from '../../src/core/text/format.ts';
 import { freeMemoryOf } from '../guest/placement/hardware.ts';
@@ -34,7 +34,7 @@ export const roomForAllCheck = defineCheck({
       // Only those that no longer fit are refused, so that the others can be offered.
       if (!risk && sum(claims.slice(0, index + 1)) > room) {
         const next = `ask for fewer guests, or make room on ${place}`;
-        fail('conflict', { what: context.what, why: `Together the guests need ${amounts}`, next });
+        throwRefusal('conflict', { why: `Together the guests need ${amounts}`, next });
       }
       // Each guest has the danger, because its own check will find it once the run has dealt with those before it.
       for (const code of sum(claims) > room ? [risk, laterRisk] : [])

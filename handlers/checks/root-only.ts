@@ -1,5 +1,5 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
-import { fail } from '../../src/core/failure.ts';
+import { throwRefusal } from '../../src/core/failure.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { whyTokenCannotRestore } from '../guest/restore/root-commands.ts';
 import { isRestore, type PlannedRestore, readPlannedRestores } from './changes/restores.ts';
@@ -25,7 +25,7 @@ async function rootOnlyDangers(restore: PlannedRestore, context: CheckContext): 
   const staysPrivileged = type === 'lxc' && present?.unprivileged === false;
   if (!staysPrivileged) {
     const why = await whyTokenCannotRestore(type, archived.setup, context, archived.hardwareRandom);
-    if (why) fail('no-privilege', { what: context.what, why, next: asRoot });
+    if (why) throwRefusal('no-privilege', { why, next: asRoot });
   }
   const whyNoWayBack = present && (await whyTokenCannotRestore(type, present, context));
   if (!whyNoWayBack) return [];

@@ -1,7 +1,7 @@
 import { toSeconds } from '../../src/core/basics/time-units.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
-import { Failed, fail } from '../../src/core/failure.ts';
+import { Failed, throwRefusal } from '../../src/core/failure.ts';
 import { otherNodeOfJob } from '../../src/core/ha/old-copies.ts';
 import type { PlanGuard } from '../../src/core/plans/plan.ts';
 import { stopSecondCopyCommand } from '../../src/core/pve/second-copy.ts';
@@ -34,11 +34,10 @@ export const runningTwiceCheck = defineCheck({
 
 async function assertNoSecondCopy(guest: Guest, node: string, context: CheckContext): Promise<void> {
   if (!(await isOnline(node, context)) || !(await vmidsWithCardOn(node, guest, context)).includes(guest.vmid)) return;
-  const { label, what } = context;
+  const { label } = context;
   if (guest.lock === 'migrate')
-    fail('conflict', { what, why: `${label(guest)} is being moved`, next: 'try again when it has arrived' });
-  fail('conflict', {
-    what,
+    throwRefusal('conflict', { why: `${label(guest)} is being moved`, next: 'try again when it has arrived' });
+  throwRefusal('conflict', {
     why: `A second copy of ${label(guest)} runs on ${node}. Its data there would be overwritten, and may be newer`,
     next: cardText`stop that copy on ${node}, as root: ${asCode(stopSecondCopyCommand(guest))}. Then compare the data of both copies of ${guest.vmid} before you ask again`,
   });
@@ -51,17 +50,16 @@ async function requireSecondCopyDetectable(
   job: string,
   context: CheckContext,
 ): Promise<PlanGuard> {
-  const { configured, label, what } = context;
+  const { configured, label } = context;
   const unknown = `so it is unknown whether a second copy of ${label(guest)} runs there`;
   if (!(await isOnline(node, context))) {
     const next = `wait until ${node} is back, then ask again`;
-    fail('unavailable', { what, why: `${node} is unreachable, ${unknown}`, next, nodes: [node] });
+    throwRefusal('unavailable', { why: `${node} is unreachable, ${unknown}`, next, nodes: [node] });
   }
   const { networks } = configured(guest.vmid) ?? (await context.everything.guestDetail(guest));
   if (networks.length === 0 && !(await isSecondCopyRuledOut(node, guest, job, context))) {
     const checkCommand = guest.type === 'lxc' ? `lxc-info -n ${guest.vmid}` : `cat /run/qemu-server/${guest.vmid}.pid`;
-    fail('conflict', {
-      what,
+    throwRefusal('conflict', {
       why: `${label(guest)} has no network card, and only by that Proxmox shows what runs on ${node}, ${unknown}`,
       next: cardText`check on ${node}, as root: ${asCode(checkCommand)}. If it does not run there, do this in Proxmox, under Replication`,
     });
@@ -89,12 +87,12 @@ async function isSecondCopyRuledOut(node: string, guest: Guest, job: string, { e
 const isOnline = async (node: string, { everything }: CheckContext): Promise<boolean> =>
   (await everything.nodes()).some(({ name, online }) => name === node && online);
 
-async function vmidsWithCardOn(node: string, guest: Guest, { everything, label, what }: CheckContext) {
+async function vmidsWithCardOn(node: string, guest: Guest, { everything, label }: CheckContext) {
   try {
     return await everything.vmidsWithInterfacesOn(node);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     const why = `Whether a second copy of ${label(guest)} runs on ${node} cannot be checked: ${error.why}`;
-    throw new Failed({ ...error.failure, what, why }, { cause: error });
+    return throwRefusal(error.failure.kind, { ...error.failure, why }, error);
   }
 }

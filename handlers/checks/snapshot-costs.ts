@@ -1,7 +1,7 @@
 import type { PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Fact } from '../../src/core/chat/card.ts';
-import { fail } from '../../src/core/failure.ts';
+import { throwRefusal } from '../../src/core/failure.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { hasTrait } from '../../src/core/pve/storage-types.ts';
 import { formatBytes } from '../../src/core/text/format.ts';
@@ -25,7 +25,7 @@ export const snapshotCostsCheck = defineCheck({
       const room = `${place}, which has ${free === undefined ? 'an unknown amount' : formatBytes(free)} free`;
       if (free !== undefined && bytesOn(place, soFar) > free) {
         const why = `On thick LVM a snapshot reserves whole disks: ${formatBytes(bytesOn(place, soFar))} on ${room}`;
-        fail('conflict', { what: context.what, why, next: 'delete older snapshots there, or make a backup instead' });
+        throwRefusal('conflict', { why, next: 'delete older snapshots there, or make a backup instead' });
       }
       const value = `${formatBytes(bytesOn(place, all))} on ${room}`;
       observations.push({ label: 'Reserved for snapshots', value, stands: 'in-summary' });

@@ -1,8 +1,7 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
-import { fail } from '../../src/core/failure.ts';
+import { asRefusal, throwRefusal } from '../../src/core/failure.ts';
 import { describeSilentStorage } from '../../src/core/pve/silent-storage.ts';
-import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 
 const KINDS = ['create', 'replace', 'move', 'add-disk', 'move-disk', 'resize-disk'] as const;
 type Change = ChangeOf<(typeof KINDS)[number]>;
@@ -15,19 +14,19 @@ export const storageAnswersCheck = defineCheck({
   name: 'storage-answers',
   kinds: KINDS,
   async inspect(changes, context) {
-    const { everything, what } = context;
+    const { everything } = context;
     const online = (await everything.nodes()).filter((node) => node.online).map(({ name }) => name);
     const byNode = Map.groupBy(changes, (change) => nodeOf(change, context));
     await Promise.all(
       online.map(async (node) => {
         const ids = (byNode.get(node) ?? []).flatMap((change) => storagesOf(change, context));
         if (ids.length === 0) return;
-        const [reported, now] = await withRefusalTitle(what, () =>
+        const [reported, now] = await asRefusal(() =>
           Promise.all([everything.storages(node), everything.storages(node, ids)]),
         );
         // Of one that is reported as not active, the command and the other checks have more to say.
         const failed = now.find(({ id, active }) => !active && reported.some((was) => was.id === id && was.active));
-        if (failed) fail('unavailable', { what, ...describeSilentStorage(node, failed.id) });
+        if (failed) throwRefusal('unavailable', { ...describeSilentStorage(node, failed.id) });
       }),
     );
     return {};

@@ -1,6 +1,6 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest, GuestDetail } from '../../src/core/cluster/cluster.ts';
-import { fail } from '../../src/core/failure.ts';
+import { throwRefusal } from '../../src/core/failure.ts';
 import { canonicalIp } from '../../src/core/network/ip-addresses.ts';
 import { isUnusedDisk } from '../../src/core/pve/volumes.ts';
 import { capitalize } from '../../src/core/text/format.ts';
@@ -52,7 +52,7 @@ export const servesOwnBackupCheck = defineCheck({
       if (!storage || !server) continue;
       const { served } = await findServedStorages(guest, new Map([[storage.id, server]]), context);
       const why = `The guest serves the storage ${storage.id}, so its backup could not be read after the shutdown`;
-      if (served.length > 0) fail('conflict', { what: context.what, why, next: 'leave overwrite: out to get a copy' });
+      if (served.length > 0) throwRefusal('conflict', { why, next: 'leave overwrite: out to get a copy' });
     }
     return {};
   },

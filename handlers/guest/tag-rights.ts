@@ -1,6 +1,6 @@
 import type { Fact } from '../../src/core/chat/card.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
-import { fail } from '../../src/core/failure.ts';
+import { throwRefusal } from '../../src/core/failure.ts';
 import { OWN_TAG } from '../../src/core/site/house-rules.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { tokenHasPrivilege } from '../operations/token-rights.ts';
@@ -62,14 +62,13 @@ export async function chooseNewGuestTags(
   typed: readonly string[] | undefined,
   created: GuestInCreation | undefined,
   context: PlanContext,
-  what: string,
 ): Promise<{ readonly tags: readonly string[]; readonly facts: readonly Fact[] }> {
   const { ct, ownTagNamedIn } = context.defaults;
   const tags = [...new Set([...ct.tags, ...(typed ?? [])])];
   const obstacle = await findTagObstacle(tags, created, context);
   if (!obstacle) return { tags, facts: [] };
   const refuse = ({ why, remedy }: TagObstacle, otherWay: string) =>
-    fail('no-privilege', { what, why, next: `${otherWay}. Or ${remedy}` });
+    throwRefusal('no-privilege', { why, next: `${otherWay}. Or ${remedy}` });
   const ofTyped = await findTagObstacle(typed ?? [], created, context);
   if (ofTyped) refuse(ofTyped, 'leave that out of tags:');
   const others = tags.filter((tag) => tag !== OWN_TAG);

@@ -1,6 +1,6 @@
 import type { BackupJob, Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { Failed, failure } from '../../../src/core/failure.ts';
+import { throwRefusal } from '../../../src/core/failure.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import {
   type BackupRetention,
@@ -30,7 +30,6 @@ export async function retentionBesideOtherJobs(
   typed: BackupRetention | undefined,
   { guests, storage }: { readonly guests: readonly Guest[]; readonly storage: string },
   { everything }: Pick<PlanContext, 'everything'>,
-  what: string,
 ): Promise<BackupRetention | undefined> {
   const [jobs, stores] = await Promise.all([everything.backupJobs(), BackupStorages.open(everything)]);
   const readRule = async (job: BackupJob): Promise<OtherJob[]> => {
@@ -41,13 +40,13 @@ export async function retentionBesideOtherJobs(
   const others = (await Promise.all(onStorage.map(readRule))).flat();
   const keep = typed ?? others[0]?.keep;
   if (keep === undefined || others.every((other) => isSameRule(other.keep, keep))) return keep;
-  throw differentRulesRefusal(keep, others, storage, what);
+  return refuseDifferentRules(keep, others, storage);
 }
 
 const isSameRule = (one: BackupRetention, other: BackupRetention): boolean =>
   retentionParameter(one) === retentionParameter(other);
 
-function differentRulesRefusal(keep: BackupRetention, others: readonly OtherJob[], storage: string, what: string) {
+function refuseDifferentRules(keep: BackupRetention, others: readonly OtherJob[], storage: string): never {
   const rules = others.map((other) => `job ${other.id} keeps ${describeBackupRetention(other.keep)}`).join('; ');
   const why = `Jobs that share guests and a storage prune each other’s backups, so they need the same retention. On ${storage}, ${rules}`;
   const combined = others.reduce((rule, other) => combineRetentions(rule, other.keep), keep);
@@ -67,5 +66,5 @@ function differentRulesRefusal(keep: BackupRetention, others: readonly OtherJob[
     offers.length === 0
       ? `leave keep: out, since ${inWords} includes your rule. Or choose another storage:`
       : cardText`let one job keep both: ${commands}. If you then still need this job, leave keep: out. Or choose another storage:`;
-  return new Failed(failure('conflict', { what, why, next }), { offers });
+  return throwRefusal('conflict', { why, next, offers });
 }

@@ -10,7 +10,7 @@ import { HOUR, toSeconds } from '../../../src/core/basics/time-units.ts';
 import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
 import type { BackupJob, Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { fail, unlessFailed } from '../../../src/core/failure.ts';
+import { throwRefusal, unlessFailed } from '../../../src/core/failure.ts';
 import { isNodeMaintenance } from '../../../src/core/plans/locks.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import { formatAge, formatBytes, formatPercent } from '../../../src/core/text/format.ts';
@@ -43,9 +43,9 @@ export async function whyMemoryLacks(
 }
 
 /** A job that begins while the copy is there would back it up, and lock it meanwhile. */
-export function assertNoJobTakesCopy(chosen: ResolvedCopy, context: PlanContext, what: string): void {
+export function assertNoJobTakesCopy(chosen: ResolvedCopy, context: PlanContext): void {
   const begins = describeJobThatBegins(chosen.jobs, chosen, context);
-  if (begins) refuseForNow(what, `${begins} and would back up the copy as well`, 'ask again when that job has ended');
+  if (begins) refuseForNow(`${begins} and would back up the copy as well`, 'ask again when that job has ended');
 }
 
 function describeJobThatBegins(jobs: readonly BackupJob[], { backup }: ResolvedCopy, { clock }: PlanContext) {
@@ -55,14 +55,14 @@ function describeJobThatBegins(jobs: readonly BackupJob[], { backup }: ResolvedC
 }
 
 /** The schedule tries again in the same night. */
-const refuseForNow = (what: string, why: string, next = 'try again later'): never =>
-  fail('conflict', { what, why, next, passesWithin: HOUR });
+const refuseForNow = (why: string, next = 'try again later'): never =>
+  throwRefusal('conflict', { why, next, passesWithin: HOUR });
 
-export async function assertScheduledTestFits(chosen: ResolvedCopy, context: PlanContext, what: string) {
+export async function assertScheduledTestFits(chosen: ResolvedCopy, context: PlanContext) {
   const tooFull = whyStorageGetsTooFull(chosen, context);
-  if (tooFull) fail('conflict', { what, why: tooFull, next: 'free space there' });
+  if (tooFull) throwRefusal('conflict', { why: tooFull, next: 'free space there' });
   const busy = (await whyNodeIsBusy(chosen, context)) ?? (await whyNodeIsInTrouble(chosen.copy.node, context));
-  if (busy) refuseForNow(what, busy);
+  if (busy) refuseForNow(busy);
 }
 
 /** Proxmox says how full the disks are only for running containers. Any other disk may be written in full. */

@@ -1,5 +1,4 @@
-import type { CardText } from '../../../src/core/chat/card.ts';
-import { Failed, type Failure, failure } from '../../../src/core/failure.ts';
+import { Failed, type Failure } from '../../../src/core/failure.ts';
 import { asOptional } from '../../../src/core/waiting/bystanders.ts';
 
 /** These functions handle the expected failures of a question to the cluster. Any other error is thrown on. */
@@ -39,16 +38,4 @@ export function answerOf<T>(result: Attempt<T>): T | undefined {
 export function describeAttempt<T>(result: Attempt<T>, format: (value: T) => string): string {
   if ('failed' in result) return `cannot be read: ${result.failed}`;
   return format(result.value);
-}
-
-/** Makes a node's refusal that of the command. `nextIfMissing` is what to try when something is not found. */
-export async function withRefusalTitle<T>(what: string, work: () => Promise<T>, nextIfMissing?: CardText): Promise<T> {
-  try {
-    return await work();
-  } catch (error) {
-    if (!(error instanceof Failed)) throw error;
-    const { kind } = error.failure;
-    const next = kind === 'not-found' && nextIfMissing ? nextIfMissing : error.failure.next;
-    throw new Failed(failure(kind, { ...error.failure, what, next }), { cause: error, offers: error.offers });
-  }
 }

@@ -1,6 +1,6 @@
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
-import { fail } from '../../../src/core/failure.ts';
+import { throwRefusal } from '../../../src/core/failure.ts';
 import type { FilePath, FileVersion } from '../../../src/core/node-program/nodes.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { displayPath, splitPath } from '../../guest/file-paths.ts';
@@ -57,12 +57,11 @@ export async function maySeeClosedFiles(guest: Guest, context: ReadContext): Pro
 }
 
 /** It must come before any other look at the path, so that a viewer does not even learn whether the file exists. */
-export async function assertMayKnowOf(guest: Guest, path: FilePath, what: string, context: ReadContext): Promise<void> {
+export async function assertMayKnowOf(guest: Guest, path: FilePath, context: ReadContext): Promise<void> {
   if (await maySeeClosedFiles(guest, context)) return;
   const why = await whyNotOpenToAll(guest, path, undefined, context);
   if (why === undefined) return;
-  fail('forbidden', {
-    what,
+  throwRefusal('forbidden', {
     why: `${why}. You may look up only what every account of the guest can reach`,
     next: 'check the path, or ask an operator',
   });

@@ -1,6 +1,6 @@
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { fail } from '../../../src/core/failure.ts';
+import { throwRefusal } from '../../../src/core/failure.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { readExclusions } from '../backups.ts';
@@ -9,21 +9,20 @@ import { readExclusions } from '../backups.ts';
  * Every backup of a container leaves out the `exclude-path` of its node's vzdump.conf, and no parameter overrides that
  * (pve-manager 9.2, source). That of a job does not apply to the safety backup.
  */
-export async function assertNoExcludedData(guest: GuestDetail, context: PlanContext, what: string): Promise<void> {
+export async function assertNoExcludedData(guest: GuestDetail, context: PlanContext): Promise<void> {
   const { ofNode } = (await readExclusions(guest, context.everything)) ?? {};
   if (!ofNode) return;
   const { node } = guest;
   const orCopy = 'restore a copy: leave overwrite: out';
   if ('failed' in ofNode) {
     const why = `Which folders the backups on ${node} leave out could not be read: ${ofNode.failed}`;
-    return fail('conflict', { what, why, next: `ask again when ${node} answers, or ${orCopy}` });
+    return throwRefusal('conflict', { why, next: `ask again when ${node} answers, or ${orCopy}` });
   }
   const found = await Promise.all(ofNode.value.map((pattern) => describeExcludedData(pattern, guest, context)));
   const atStake = found.filter((text) => text !== undefined);
   if (atStake.length === 0) return;
   const line = asCode(`exclude-path: ${ofNode.value.join(' ')}`);
-  fail('conflict', {
-    what,
+  throwRefusal('conflict', {
     why: `No backup on ${node} holds ${atStake.join(', ')}, and Proxmox would delete that`,
     next: cardText`remove the line ${line} from /etc/vzdump.conf on ${node} until the restore is done, or ${orCopy}`,
   });

@@ -1,4 +1,4 @@
-import { Failed, failure } from '../../../src/core/failure.ts';
+import { Failed, throwRefusal } from '../../../src/core/failure.ts';
 import { cardText, joinLines } from '../../../src/core/text/card-text.ts';
 
 /**
@@ -19,7 +19,7 @@ export class Obstacles {
   }
 
   /** Throws if anything is in the way. The refusals of `lastChecks` stand last. */
-  refuse(what: string, lastChecks: readonly (() => void)[] = []): void {
+  refuse(lastChecks: readonly (() => void)[] = []): void {
     const all = [...this.#found];
     for (const check of lastChecks) {
       try {
@@ -37,7 +37,7 @@ export class Obstacles {
     ]);
     const next = 'fix all of these, in this order, and ask again';
     const offers = all.flatMap((one) => one.offers);
-    throw new Failed(failure('conflict', { what, why: joinLines(lines), next }), { offers });
+    throwRefusal('conflict', { why: joinLines(lines), next, offers });
   }
 }
 

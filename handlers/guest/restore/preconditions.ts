@@ -1,29 +1,27 @@
 import type { GuestDetail, Volume } from '../../../src/core/cluster/cluster.ts';
-import { fail } from '../../../src/core/failure.ts';
+import { throwRefusal } from '../../../src/core/failure.ts';
 import type { ApiCall, Plan } from '../../../src/core/plans/plan.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 
 /** An overwrite must be able to shut its guest down, to go on without it, to keep it off, and to replace it. */
 
-export function assertUnprotected({ protection, type, vmid }: GuestDetail, what: string): void {
+export function assertUnprotected({ protection, type, vmid }: GuestDetail): void {
   const next = cardText`if you are sure, lift it first: ${commandText(`${GUEST_NOUN[type]} unprotect`, { vmid })}`;
-  if (protection) fail('conflict', { what, why: 'The guest’s protection is on', next });
+  if (protection) throwRefusal('conflict', { why: 'The guest’s protection is on', next });
 }
 
-export function assertBotSurvives({ status }: GuestDetail, { risks }: Plan, what: string): void {
+export function assertBotSurvives({ status }: GuestDetail, { risks }: Plan): void {
   if (status === 'stopped' || !risks.some(({ code }) => code === 'carries-bot')) return;
-  fail('conflict', {
-    what,
+  throwRefusal('conflict', {
     why: 'The guest seems to run Bascule or its database, so the restore could not go on after the shutdown',
     next: 'restore a copy: leave overwrite: out. Or back the guest up, and restore it in Proxmox',
   });
 }
 
-export function assertHaKeepsOff({ vmid }: GuestDetail, haKeepsItStarted: boolean, what: string): void {
+export function assertHaKeepsOff({ vmid }: GuestDetail, haKeepsItStarted: boolean): void {
   if (!haKeepsItStarted) return;
-  fail('conflict', {
-    what,
+  throwRefusal('conflict', {
     why: 'HA is set to keep the guest running, and could start it half restored',
     next: cardText`have HA stop it: ${commandText('ha set', { vmid, state: 'stopped' })}`,
   });
@@ -37,13 +35,11 @@ export function assertNewDisksSurvive(
   { type, vmid }: GuestDetail,
   lostDisks: readonly Volume[],
   params: ApiCall['params'],
-  what: string,
 ): void {
   const targets = Object.values(params).map((value) => String(value).split(':')[0]);
   const lost = lostDisks.find(({ storage }) => targets.includes(storage));
   if (type !== 'lxc' || !lost) return;
-  fail('conflict', {
-    what,
+  throwRefusal('conflict', {
     why: `${lost.volid} is lost. Proxmox would give its name to a new disk, and then delete that as the old one`,
     next: cardText`choose another storage:, or remove what is left of the container, and ask again: ${commandText('ct destroy', { vmid })}`,
   });

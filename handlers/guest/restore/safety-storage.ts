@@ -1,7 +1,7 @@
 import { describeLostChunks, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import type { Backup, BackupJob, GuestDetail, Storage, Volume } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { Failed, fail, failure } from '../../../src/core/failure.ts';
+import { Failed, throwRefusal } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
 import { hasTrait } from '../../../src/core/pve/storage-types.ts';
 import { hasPrivilegeOnPath } from '../../../src/core/pve/token-privileges.ts';
@@ -28,7 +28,6 @@ export interface SafetyRequest {
   readonly jobs: readonly BackupJob[];
   /** The storage of the plan that was approved. */
   readonly approved: string | undefined;
-  readonly what: string;
 }
 
 export interface SafetyStorage {
@@ -42,7 +41,7 @@ const RESTORE_A_COPY = 'restore a copy: leave overwrite: out';
 const SPARE_STAYS_FREE = 1 / 5;
 
 export async function chooseSafetyStorage(request: SafetyRequest, context: PlanContext): Promise<SafetyStorage> {
-  const { guest, disks, source, jobs, approved, what } = request;
+  const { guest, disks, source, jobs, approved } = request;
   const { everything, reader } = context;
   const [storages, { backups }, withLostChunks = []] = await Promise.all([
     everything.storages(guest.node),
@@ -76,21 +75,20 @@ export async function chooseSafetyStorage(request: SafetyRequest, context: PlanC
       unfit.set(storage.id, error);
     }
   }
-  if (unreadOn) throw unreadSourceRefusal(request, [...unfit.values()]);
+  if (unreadOn) refuseUnreadSource(request, [...unfit.values()]);
   const [ofUsual] = usual.flatMap((id) => unfit.get(id ?? '') ?? []);
   if (ofUsual) throw ofUsual;
-  return fail('conflict', {
-    what,
+  return throwRefusal('conflict', {
     why: `${describeLostChunks(source.storage)} So the safety backup would be no way back`,
     next: `${RESTORE_A_COPY}. Or verify all backups there, back up again, and verify once more. Only then delete those that fail, and run garbage collection`,
   });
 }
 
-async function assertTakesBackup(storage: Storage, { guest, what }: SafetyRequest, context: PlanContext) {
-  const stored = await listStoredBackups(guest.vmid, guest.node, storage, context, what);
-  await assertMayProtect(guest, stored, storage, context, what);
+async function assertTakesBackup(storage: Storage, { guest }: SafetyRequest, context: PlanContext) {
+  const stored = await listStoredBackups(guest.vmid, guest.node, storage, context);
+  await assertMayProtect(guest, stored, storage, context);
   const next = `free space there, or ${RESTORE_A_COPY}`;
-  return assertRoomForBackup(storage, newestUsableBackup(stored), guest.node, what, next);
+  return assertRoomForBackup(storage, newestUsableBackup(stored), guest.node, next);
 }
 
 /** The namespaces of a datastore share its chunks, and a server may have several names. */
@@ -107,10 +105,10 @@ async function mayShareDatastore(storage: Storage, other: Storage, { everything 
   return storage.total === other.total;
 }
 
-async function assertIsSpare(listed: Storage, { guest, disks, what }: SafetyRequest, context: PlanContext) {
+async function assertIsSpare(listed: Storage, { guest, disks }: SafetyRequest, context: PlanContext) {
   const { everything } = context;
   const { id } = listed;
-  const refuse = (why: string) => fail('conflict', { what, why, next: RESTORE_A_COPY });
+  const refuse = (why: string) => throwRefusal('conflict', { why, next: RESTORE_A_COPY });
   if (!hasPrivilegeOnPath(await everything.permissions(), `/storage/${id}`, 'Datastore.AllocateSpace'))
     refuse(`The bot’s token may not write to ${id}`);
   // Only a storage that is named as needed is asked for the space that is really available.
@@ -139,7 +137,7 @@ async function mayLieOnRootDisk(storage: Storage, node: string, { everything }: 
   return isAbout(total, rootTotal) || isAbout(free, rootTotal - rootUsed);
 }
 
-function unreadSourceRefusal({ guest, source, what }: SafetyRequest, unfit: readonly Failed[]): Failed {
+function refuseUnreadSource({ guest, source }: SafetyRequest, unfit: readonly Failed[]): never {
   const options = { vmid: String(guest.vmid), from: source.volid };
   const reasons = unfit.map((error) => error.why).join('; ');
   const why = `The backup has passed no verification or test, and a safety backup on ${source.storage} would share its chunks: if one is damaged, neither brings the guest back. No other storage can take the safety backup${reasons ? `: ${reasons}` : ''}`;
@@ -148,5 +146,5 @@ function unreadSourceRefusal({ guest, source, what }: SafetyRequest, unfit: read
     { label: 'Test backup first', command: 'backup test', options },
     { label: 'Restore as a copy', command: `${GUEST_NOUN[guest.type]} restore`, options },
   ];
-  return new Failed(failure('conflict', { what, why, next }), { offers });
+  return throwRefusal('conflict', { why, next, offers });
 }

@@ -1,25 +1,24 @@
-import { fail } from '../../../src/core/failure.ts';
+import { asRefusal, throwRefusal } from '../../../src/core/failure.ts';
 import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import { parsePropertyString } from '../../../src/core/pve/guest-config.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { quoteForShell } from '../../../src/core/text/shell-word.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
-import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import type { SetPart, SetScene } from './part.ts';
 
 /** Proxmox lets only root set `keyctl`, so the node program does it. `nesting` stays on, because systemd needs it too. */
 export async function planDocker(isAllowed: boolean, scene: SetScene): Promise<SetPart | undefined> {
-  const { config, context, guest, settings, what } = scene;
+  const { config, context, guest, settings } = scene;
   const { node, type, vmid } = guest;
-  if (type !== 'lxc') fail('conflict', { what, why: 'A VM needs no setting for Docker', next: 'leave docker: out' });
+  if (type !== 'lxc') throwRefusal('conflict', { why: 'A VM needs no setting for Docker', next: 'leave docker: out' });
   if (isAllowed && config['unprivileged'] !== '1') {
     const why = 'It is a privileged container, where nesting and keyctl would give access to the node';
-    fail('conflict', { what, why, next: 'run Docker in an unprivileged container or a VM' });
+    throwRefusal('conflict', { why, next: 'run Docker in an unprivileged container or a VM' });
   }
   // The node program reads only the features in force, and would overwrite the pending ones.
   if (settings.get('features')?.next !== undefined) {
     const why = 'A change of its features waits for its next start';
-    fail('conflict', { what, why, next: commandText('ct reboot', { vmid }) });
+    throwRefusal('conflict', { why, next: commandText('ct reboot', { vmid }) });
   }
   const before = config['features'] ? parsePropertyString(config['features']) : {};
   const wanted = isAllowed ? { nesting: true, keyctl: true } : { keyctl: false };
@@ -31,10 +30,10 @@ export async function planDocker(isAllowed: boolean, scene: SetScene): Promise<S
     .join(',');
   if (!context.nodes.has(node)) {
     const next = cardText`run this on ${node}, and reboot the container: ${asCode(`pct set ${vmid} --features ${quoteForShell(features)}`)}`;
-    fail('conflict', { what, why: `Only root may set keyctl, and the bot has no SSH access to ${node}`, next });
+    throwRefusal('conflict', { why: `Only root may set keyctl, and the bot has no SSH access to ${node}`, next });
   }
   const call = nodeCall({ cluster: context.reader.name, node }, 'ct.features', { vmid, ...wanted });
-  await withRefusalTitle(what, () => context.nodes.dryRun(call));
+  await asRefusal(() => context.nodes.dryRun(call));
   return {
     intent: { docker: { isAllowed, waits: guest.status !== 'stopped' } },
     step: {

@@ -1,4 +1,4 @@
-import { fail } from '../../../src/core/failure.ts';
+import { throwRefusal } from '../../../src/core/failure.ts';
 import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { LONGEST_NOTES } from '../../../src/core/pve/archived-guest.ts';
@@ -9,11 +9,10 @@ import { isLineOfBot, splitNotes } from '../bot-notes.ts';
 import type { SetPart, SetScene } from './part.ts';
 
 /** The lines of the bot stay, and stand first: the node program looks for one of them at the very beginning. */
-export function planNotes({ text, appends }: NotesEdit, { guest, what }: SetScene): SetPart | undefined {
+export function planNotes({ text, appends }: NotesEdit, { guest }: SetScene): SetPart | undefined {
   const forged = text.split('\n').find(isLineOfBot);
   if (forged !== undefined)
-    fail('bad-input', {
-      what,
+    throwRefusal('bad-input', {
       why: `${quoteTyped(forged)} reads like a line that Bascule itself keeps in the notes`,
       next: cardText`use other words. For an exception from a house rule there is ${asCode('{root}rules except')}`,
     });
@@ -23,8 +22,7 @@ export function planNotes({ text, appends }: NotesEdit, { guest, what }: SetScen
   if (isThere) return undefined;
   const after = [appends ? before : ofBot, text].filter((part) => part !== '').join('\n\n');
   if (after.length > LONGEST_NOTES)
-    fail('bad-input', {
-      what,
+    throwRefusal('bad-input', {
       why: `The notes would be longer than ${LONGEST_NOTES} characters`,
       next: 'shorten them',
     });

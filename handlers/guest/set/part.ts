@@ -43,6 +43,4 @@ export interface SetScene {
   /** The key of the network card that the options are about. */
   readonly card: string;
   readonly context: PlanContext<SetIntent>;
-  /** How a refusal begins. */
-  readonly what: string;
 }

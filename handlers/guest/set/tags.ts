@@ -1,4 +1,4 @@
-import { fail } from '../../../src/core/failure.ts';
+import { throwRefusal } from '../../../src/core/failure.ts';
 import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
 import { GUEST_RULES } from '../../../src/core/site/house-rules.ts';
 import { exceptionTag } from '../../../src/core/site/rule-exceptions.ts';
@@ -17,7 +17,7 @@ export async function planTags(
   scene: SetScene,
   setsOnlyTags: boolean,
 ): Promise<SetPart | undefined> {
-  const { guest, settings, context, what } = scene;
+  const { guest, settings, context } = scene;
   const before = settings.get('tags')?.now ?? '';
   // A datacenter may show tags in the order in which they were written.
   const old = before.split(/[;,\s]+/).filter((tag) => tag !== '');
@@ -25,8 +25,7 @@ export async function planTags(
   const unknown = unwanted.find((tag) => !includesTag(old, tag));
   const isAsWanted = add.every((tag) => includesTag(old, tag)) && !unwanted.some((tag) => includesTag(old, tag));
   if (unknown !== undefined)
-    fail('not-found', {
-      what,
+    throwRefusal('not-found', {
       why: `The guest has no tag ${unknown}`,
       next: old.length > 0 ? `choose among its tags: ${old.join(', ')}` : 'nothing to do: it has no tags',
       ...(setsOnlyTags && isAsWanted && { needless: true }),
@@ -48,7 +47,7 @@ export async function planTags(
 }
 
 /** Such a tag counts only with its reason in the notes, and has commands and policies of its own. */
-function assertNoException(added: readonly string[], removed: readonly string[], { guest, what }: SetScene): void {
+function assertNoException(added: readonly string[], removed: readonly string[], { guest }: SetScene): void {
   for (const tag of [...added, ...removed]) {
     const rule = ruleOfTag(tag);
     if (rule === undefined) continue;
@@ -56,6 +55,6 @@ function assertNoException(added: readonly string[], removed: readonly string[],
     const next = added.includes(tag)
       ? cardText`give the reason: ${commandText('rules except', { ...options, reason: '…' })}`
       : cardText`end the exception: ${commandText('rules enforce', options)}`;
-    fail('bad-input', { what, why: `The tag ${tag} marks an exception from a house rule`, next });
+    throwRefusal('bad-input', { why: `The tag ${tag} marks an exception from a house rule`, next });
   }
 }

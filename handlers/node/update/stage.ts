@@ -1,8 +1,8 @@
 import { HOUR, MINUTE } from '../../../src/core/basics/time-units.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
+import { asRefusal, refusingAs } from '../../../src/core/failure.ts';
 import type { NodeUpdates } from '../../../src/core/node-program/node-updates.ts';
 import type { PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
-import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { installUpdatesStep } from '../../operations/update-steps.ts';
 import { countSecurityUpdates } from '../../update/packages/words.ts';
 import { checkpointStep } from '../maintenance/after-boot.ts';
@@ -39,7 +39,7 @@ export async function planUpdateStage(
   if (hasPackagesToChange(updates)) {
     const step = installUpdatesStep(cluster, node, updates);
     // The last node must not be the first to say that its config does not allow this.
-    await withRefusalTitle('No node was updated', () => context.nodes.dryRun(step.call));
+    await refusingAs('No node was updated', () => asRefusal(() => context.nodes.dryRun(step.call)));
     installation.push({
       ...step,
       name: updateStepName('install', node),

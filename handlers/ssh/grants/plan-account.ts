@@ -1,10 +1,10 @@
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
+import { asRefusal } from '../../../src/core/failure.ts';
 import { hasOurLock } from '../../../src/core/node-program/guest-logins.ts';
 import type { CtUser, GuestAccounts } from '../../../src/core/node-program/nodes.ts';
 import type { PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { countOf } from '../../../src/core/text/format.ts';
-import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { type AccountRequirements, assertAccountNotTaken, checkExistingAccount } from '../accounts/preconditions.ts';
 import { findHolderOfAccount, type GrantPeriod, isForGuest, readGrantHistory } from './history.ts';
 import type { AccountInGuest, PlannedGrant } from './key-lines.ts';
@@ -32,12 +32,11 @@ export async function planAccount(
   accounts: GuestAccounts,
   requirements: AccountRequirements,
   { kept, nodes }: PlanContext,
-  what: string,
 ): Promise<AccountPlan> {
   const existing = accounts.users.find(({ name }) => name === access.user);
   const former = findFormerHolder(access, accounts, await readGrantHistory(kept));
   if (former && former.grant.githubId !== access.githubId) {
-    assertAccountNotTaken(requirements.before, access.person, requirements.guest, what);
+    assertAccountNotTaken(requirements.before, access.person, requirements.guest);
     return planHandover(access, accounts, former);
   }
   const earlier = await planEarlierKeysRemoval(access, accounts.users, kept);
@@ -46,8 +45,8 @@ export async function planAccount(
   const locksFirst = existing?.ours === true && !hasOurLock(existing) && !requirements.before && otherKeys.length > 0;
   const isLocked = locksFirst || (existing !== undefined && hasOurLock(existing));
   const users = earlier.users.map((one) => (isLocked && one.name === access.user ? { ...one, keys: [] } : one));
-  const { user, risks } = checkExistingAccount(users, access.user, requirements, what);
-  if (isLocked) await assertCanReopen(access, nodes, what);
+  const { user, risks } = checkExistingAccount(users, access.user, requirements);
+  if (isLocked) await assertCanReopen(access, nodes);
   return {
     user,
     accounts,
@@ -59,8 +58,8 @@ export async function planAccount(
 }
 
 /** A node program that cannot lock would write the keys, and leave the account locked. */
-export async function assertCanReopen(access: AccountInGuest, nodes: PlanContext['nodes'], what: string) {
-  await withRefusalTitle(what, () => nodes.dryRun(lockUserCall(access)));
+export async function assertCanReopen(access: AccountInGuest, nodes: PlanContext['nodes']) {
+  await asRefusal(() => nodes.dryRun(lockUserCall(access)));
 }
 
 export function keysSetAsideFacts(count: number): readonly Fact[] {

@@ -1,6 +1,6 @@
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
-import { fail } from '../../../src/core/failure.ts';
+import { refusingAs, throwRefusal } from '../../../src/core/failure.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
 import type { PlannedStep } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
@@ -45,43 +45,43 @@ export async function planClosing(
   const { asker, clock, kept, reader, zone } = context;
   const [person, vmid, locks] = [wanted.person, Number(wanted.vmid), wanted.account === 'keep'];
   const name = (await context.findPerson(person))?.name ?? person;
-  const what = `The ended SSH access of ${name} was not closed`;
   const held = await readHeldAccess(kept, { person, cluster: reader.name, vmid });
   const ended = held.grants.filter(
     (grant) => asker.schedule === ACCESS_ENDED_SCHEDULE && !isGrantActive(grant, clock.now()),
   );
-  const revocations = await Promise.all(
-    ended.map((grant) =>
-      planRevocation(grant, context, {
-        account: 'keep',
-        sparesAccount: !locks,
-        record: isAwaited(held, grant) ? 'stays' : 'stays-with-jump',
-        queued: queuedForGrant(held, grant),
-        suffix: grantStepSuffix(grant),
-        what,
-      }),
-    ),
-  );
-  const deferred = revocations.find(({ when }) => when === 'later');
-  if (deferred) fail('unavailable', { what, why: deferred.why ?? '', next: 'wait: the bot tries again' });
+  return refusingAs(`The ended SSH access of ${name} was not closed`, async () => {
+    const revocations = await Promise.all(
+      ended.map((grant) =>
+        planRevocation(grant, context, {
+          account: 'keep',
+          sparesAccount: !locks,
+          record: isAwaited(held, grant) ? 'stays' : 'stays-with-jump',
+          queued: queuedForGrant(held, grant),
+          suffix: grantStepSuffix(grant),
+        }),
+      ),
+    );
+    const deferred = revocations.find(({ when }) => when === 'later');
+    if (deferred) throwRefusal('unavailable', { why: deferred.why ?? '', next: 'wait: the bot tries again' });
 
-  const guest = (await reader.guests()).find((one) => one.vmid === vmid && one.status === 'running');
-  const inGuest = guest && ended.length === 0 ? await planLeftovers(guest, person, locks, context) : undefined;
-  const steps = [...revocations.flatMap((revocation) => revocation.steps), ...(inGuest?.steps ?? [])];
-  if (steps.length === 0) fail('conflict', { what, why: 'Nothing of it is left', next: 'nothing to do' });
-  const [first] = revocations;
-  const label = first ? revokedGuestLabel(first) : guestLabel(guest!);
-  const identity = first ? first.grant.identity : inGuest?.mac;
-  const lines = revocationLines(revocations, { ...held, queued: [] }, { now: clock.now(), zone, wording: 2 });
-  return {
-    target: guest && first?.when !== 'gone' ? guestTarget(guest, { identity }) : { kind: 'person', id: person, name },
-    title: `Close ended SSH access: ${name} to ${label}`,
-    intent: { person, name, wording: 2, ends: first ? lines : [`${label}: what is left of it is closed`], left: [] },
-    risks: [{ code: 'ended', says: 'All of this access has ended already.' }],
-    steps,
-    locks: [guestLock(reader.name, vmid)],
-    isReportedBySchedule: true,
-  };
+    const guest = (await reader.guests()).find((one) => one.vmid === vmid && one.status === 'running');
+    const inGuest = guest && ended.length === 0 ? await planLeftovers(guest, person, locks, context) : undefined;
+    const steps = [...revocations.flatMap((revocation) => revocation.steps), ...(inGuest?.steps ?? [])];
+    if (steps.length === 0) throwRefusal('conflict', { why: 'Nothing of it is left', next: 'nothing to do' });
+    const [first] = revocations;
+    const label = first ? revokedGuestLabel(first) : guestLabel(guest!);
+    const identity = first ? first.grant.identity : inGuest?.mac;
+    const lines = revocationLines(revocations, { ...held, queued: [] }, { now: clock.now(), zone, wording: 2 });
+    return {
+      target: guest && first?.when !== 'gone' ? guestTarget(guest, { identity }) : { kind: 'person', id: person, name },
+      title: `Close ended SSH access: ${name} to ${label}`,
+      intent: { person, name, wording: 2, ends: first ? lines : [`${label}: what is left of it is closed`], left: [] },
+      risks: [{ code: 'ended', says: 'All of this access has ended already.' }],
+      steps,
+      locks: [guestLock(reader.name, vmid)],
+      isReportedBySchedule: true,
+    };
+  });
 }
 
 async function planLeftovers(guest: Guest, person: string, locks: boolean, context: PlanContext) {

@@ -46,7 +46,7 @@ export interface CheckContext extends PlanContext {
   readonly changes: readonly PlanChange[];
   /** The nodes whose turn is before this one. It is set only at planning, when the cluster does not show their updates. */
   readonly earlierStages?: readonly string[];
-  /** The first part of a refusal: `CT 103 robotoff was not started`. */
+  /** The title of a check's refusal, for a check that adds to it: `CT 103 robotoff was not started`. */
   readonly what: string;
   /** Returns a changed guest as it is now, or undefined if the run creates it or it no longer exists. */
   guest(vmid: number): Guest | undefined;

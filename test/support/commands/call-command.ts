@@ -24,7 +24,7 @@ import type {
   ReadContext,
   RequestHistory,
 } from '../../../src/core/commands/command.ts';
-import { Failed, type PlainFailure, plainFailure } from '../../../src/core/failure.ts';
+import { Failed, NO_TITLE, type PlainFailure, plainFailure } from '../../../src/core/failure.ts';
 import type { NodeReader } from '../../../src/core/node-program/nodes.ts';
 import type { Github } from '../../../src/core/people/github.ts';
 import type { Person, RoleSource } from '../../../src/core/people/person.ts';
@@ -33,6 +33,7 @@ import type { Intent, Plan } from '../../../src/core/plans/plan.ts';
 import type { Defaults } from '../../../src/core/site/house-rules.ts';
 import type { KeptRecord, KeptRecords } from '../../../src/core/store/kept-records.ts';
 import { cardWithPrefix } from '../../../src/messages/command-prefix.ts';
+import { noteText } from '../platforms/garbled-text.ts';
 import { type FakeWorld, fakeView, NOW } from './fake-cluster-reader.ts';
 import { fakeNodes } from './fake-nodes.ts';
 import { goldenJson } from './golden.ts';
@@ -247,7 +248,13 @@ export async function planOf(
   around: Around = {},
 ): Promise<Plan<Intent>> {
   const command = commandNamed(name) as ChangeCommand;
-  return makeCheckedPlan(command, parse(command, given), planContext(world, around), checks);
+  return makeCheckedPlan(command, parse(command, given), planContext(world, around), checks).catch(noteTitle);
+}
+
+/** A refusal must have got its title by the time it leaves a command. */
+function noteTitle(error: unknown): never {
+  if (error instanceof Failed && error.failure.what === NO_TITLE) noteText(error.message);
+  throw error;
 }
 
 /** The refusal of a plan; fails the test when there is none. */
@@ -315,7 +322,8 @@ export async function answerOf(
     clusters: [world.name],
     defaults: around.defaults ?? defaults,
   };
-  return cardWithPrefix(await command.answer(parse(command, given), context), context.root);
+  const answer = async () => command.answer(parse(command, given), context);
+  return cardWithPrefix(await answer().catch(noteTitle), context.root);
 }
 
 export async function actOf(

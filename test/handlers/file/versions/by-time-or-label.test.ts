@@ -18,9 +18,9 @@ import {
 } from '../scenario.ts';
 
 const choose = (scenario: Scenario) =>
-  asking((guest, path, context) =>
-    nameVersionByTime(guest, path, scenario.typed?.['from'] ?? 'latest', 'Not found', context),
-  )(scenario);
+  asking((guest, path, context) => nameVersionByTime(guest, path, scenario.typed?.['from'] ?? 'latest', context))(
+    scenario,
+  );
 const typed = { from: '2026-11-14' };
 const [first, last] = [Date.parse('2026-11-14T00:00:00+01:00') / 1000, Date.parse('2026-11-14T23:59:59+01:00') / 1000];
 const none = refused('not-found', 'No saved version');

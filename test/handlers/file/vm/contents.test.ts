@@ -5,9 +5,7 @@ import { refused, without } from '../../../support/commands/outcomes.ts';
 import { asking, expectFileOutcome, PATH, type Row } from '../scenario.ts';
 import { BACKUP, FROM, SILENT_AGENT, VM, type VmScenario, withBackup } from './vm-scenario.ts';
 
-const open = asking((guest, path, context) =>
-  openFileInVmBackup({ guest, path, backup: BACKUP, from: FROM, what: 'Not read' }, context),
-);
+const open = asking((guest, path, context) => openFileInVmBackup({ guest, path, backup: BACKUP, from: FROM }, context));
 test.each<Row<VmScenario>>([
   [
     'gives a text of that size, with the paths that it may have had',

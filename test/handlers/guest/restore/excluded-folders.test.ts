@@ -39,6 +39,6 @@ test.each<Row>([
 ])('an overwrite beside %s', (_, expected, ...given) =>
   expectOutcome(async (scenario) => {
     const context = contextOf(scenario);
-    await assertNoExcludedData(await context.reader.guestDetail(await context.reader.findGuest('110')), context, 'Not restored');
+    await assertNoExcludedData(await context.reader.guestDetail(await context.reader.findGuest('110')), context, );
     return GOES_ON;
   }, expected, ...given));
