@@ -97,7 +97,7 @@ readonly: true
 #         tags: [bascule]
 #         replicateTo: [ovh3, ovh1]              # the first that is not the node of the container
 #         replicateSchedule: '*/5'
-#       rules: { backup: true, swap: false }     # the house rules that you choose: docs/reference/house-rules.md
+#       rules: { backup: true, swap: false }     # the house rules that you choose: docs/reference/guest-settings.md
 #       ssh:                                     # people's access to containers
 #         lease: 8h                              # without expires:
 #         longest: 90d                           # never allows access with no end
@@ -106,7 +106,7 @@ readonly: true
 #         removedKeys: ask                       # ask before a key removed from GitHub is removed; default: apply
 #       snapshots:                               # on a schedule; Bascule deletes only snapshots that it made
 #         - { tags: [prod], keep: { hourly: 36h, daily: 5d, monthly: 2mo } }
-#       proxy: { vmid: 101, template: site.conf, addresses: [203.0.113.10] }  # for proxy add: docs/reference/web-sites.md
+#       proxy: { vmid: 101, template: site.conf, addresses: [203.0.113.10] }  # for proxy add: docs/reference/scripts.md
 #       scripts: { base: scripts/base.sh }       # run once in new containers by name: ct create … setup:base
 #       units:                                   # for service restart and service log, and their buttons on alerts
 #         - { guests: [101], restart: [nginx], log: [nginx] }
@@ -152,7 +152,7 @@ readonly: true
 #     ca: pbs-ca.pem                             # or fingerprints
 
 # With webhooks of PVE and PBS, alerts come sooner; `bascule setup pve` prints what to paste on PVE, and
-# docs/reference/webhooks.md has the lines for PBS.
+# docs/reference/alerts.md has the lines for PBS.
 # Each needs its own secret, as watch.hookSecret of its cluster or hookSecret of its PBS.
 #
 # hooks: { host: 0.0.0.0, port: 8765, publicUrl: 'https://bascule.example.org' }

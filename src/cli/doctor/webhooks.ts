@@ -22,7 +22,7 @@ export function webhookChecks(config: Config): DoctorCheck[] {
             about,
             state: 'warning',
             says: 'its webhooks are refused: it has no hookSecret',
-            remedy: 'to use them, follow Webhooks in docs/reference/webhooks.md',
+            remedy: 'to use them, follow Webhooks in docs/reference/alerts.md',
           },
         ];
       // The nodes call from inside the site, so no proxy is used.

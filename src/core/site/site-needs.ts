@@ -58,7 +58,7 @@ export const SITE_NEEDS = {
     isLacking: ({ house }) => house !== undefined && !house.proxy,
     says: {
       why: 'The config names no reverse proxy',
-      next: 'an admin adds house.proxy to the config, as docs/reference/web-sites.md shows',
+      next: 'an admin adds house.proxy to the config, as docs/reference/scripts.md shows',
     },
   },
   vmSources: {

@@ -13,7 +13,7 @@ const read = (path: string) => readFileSync(new URL(path, import.meta.url), 'utf
 const RECORDED: Record<string, unknown>[] = JSON.parse(read('../../fixtures/recordings/backup-server/webhooks.json'));
 const SECRET = 'a secret with $igns, a/b+c=';
 const setup = { cluster: 'off', url: 'https://bot.example', hasSecret: true, reachable: true, replicates: false };
-const inManual = /## From a Backup Server.*?```sh\n(.*?)\n```/s.exec(read('../../../docs/reference/webhooks.md'))![1]!;
+const inManual = /## From a Backup Server.*?```sh\n(.*?)\n```/s.exec(read('../../../docs/reference/alerts.md'))![1]!;
 
 /** Returns the arguments of each call of Proxmox's programs. The secret is typed after the whole text. */
 function paste(text: string, existing: readonly string[] = []): string[][] {

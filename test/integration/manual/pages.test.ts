@@ -26,8 +26,11 @@ describe('what the manual repeats is what the code says', () => {
 });
 
 describe('README.md', () => {
-  test('leads to every page of the manual', () => {
-    expect(MANUAL.filter((page) => page !== 'README.md' && !README.includes(`](${page})`))).toEqual([]);
+  test('leads to every page of the manual, itself or through one of two indexes', () => {
+    const indexes = ['docs/reference/README.md', 'CONTRIBUTING.md'];
+    expect(pagesLinkedFrom('README.md')).toEqual(expect.arrayContaining(indexes));
+    const reached = ['README.md', ...indexes].flatMap(pagesLinkedFrom);
+    expect(MANUAL.filter((page) => page !== 'README.md' && !reached.includes(page))).toEqual([]);
   });
 });
 
@@ -70,6 +73,10 @@ describe('what the pages name exists', () => {
     }
   });
 });
+
+function pagesLinkedFrom(page: string): string[] {
+  return [...read(page).matchAll(/\]\(([\w./-]+\.md)[#)]/g)].map(([, path]) => join(dirname(page), path!));
+}
 
 /** Headings as GitHub makes anchors of them. */
 function anchors(text: string): string[] {

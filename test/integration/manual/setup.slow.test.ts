@@ -22,7 +22,7 @@ const registry = makeRegistry(commands, ['off', 'home'], sharedOptions);
 test('the bot’s name to invite in Slack is that of the manifest', () => {
   const manifest = JSON.stringify(slackManifest(registry.menu, '/pve', { socket: true }));
   const [, name] = /"bot_user":\{"display_name":"([^"]+)"/.exec(manifest)!;
-  expect(INSTALLATION).toContain(`/invite @${name}`);
+  expect(read('docs/getting-started.md')).toContain(`/invite @${name}`);
 });
 
 const setup = { cluster: 'home', url: 'http://x', hasSecret: true, reachable: true, replicates: false };

@@ -33,7 +33,7 @@ test('variables of nginx are no placeholders', () => {
 
 test('the manual gives the template that the demo and the tests with nginx use', () => {
   const read = (path: string) => readFileSync(join(import.meta.dirname, '../../..', path), 'utf8');
-  expect(read('docs/reference/web-sites.md').replaceAll(/^ {3}/gm, '')).toContain(
+  expect(read('docs/reference/scripts.md').replaceAll(/^ {3}/gm, '')).toContain(
     read('adapters/simulator/demo-site.conf'),
   );
 });

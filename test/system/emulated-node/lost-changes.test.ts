@@ -5,7 +5,7 @@ import { machine } from './machine.ts';
 
 /** The manual's lines for ZFS, after a failover of VM 101. The pool `tank` is the node that took the VM over. */
 
-const SECTION = read('docs/node-failure.md')
+const SECTION = read('docs/reference/failover.md')
   .split(/^## /m)
   .find((section) => section.startsWith("Save a VM's lost changes"))!;
 const LINES = codeBlocks(SECTION).flatMap(({ text }) => text.trim().split('\n'));
