@@ -7,13 +7,22 @@ import { markdownTable } from './markdown-table.ts';
 /** What is described together: one command, or a `ct` command and its counterpart for VMs. */
 type Entry = readonly [Command] | readonly [ct: Command, vm: Command];
 
-/** The reference of commands: a table with one line for each entry, then a section for each with its options. */
+/** The reference of commands: a link to each entry, then a section for each with its risk and options. */
 export function commandsPage(): string {
   const counterparts = new Set(commands.map(counterpartForVms));
   const entries = commands.filter((command) => !counterparts.has(command)).map(entryOf);
-  const overview = markdownTable(['Command', 'What it does', 'Risk', 'Needs `init`'], entries.map(overviewRow));
-  return [overview, ...entries.map(entrySection)].join('\n\n');
+  return [listOfLinks(entries), ...entries.map(entrySection)].join('\n\n');
 }
+
+/** One line for each first word that several commands share, such as `backup`, and a last one for all others. */
+function listOfLinks(entries: readonly Entry[]): string {
+  const byFirstWord = Map.groupBy(entries, (entry) => titleOf(entry).split(' ')[0]);
+  const families = [...byFirstWord.values()].filter((family) => family.length > 1);
+  const others = [...byFirstWord.values()].filter((family) => family.length === 1).flat();
+  return [...families, others].map((line) => `- ${line.map(linkTo).join(', ')}`).join('\n');
+}
+
+const linkTo = (entry: Entry): string => `[${shownCommandName(entry[0])}](#${titleOf(entry).replaceAll(/,? /g, '-')})`;
 
 /** `ct create` and `vm create` work differently, and each has many options of its own. */
 function counterpartForVms({ name }: Command): Command | undefined {
@@ -39,14 +48,12 @@ function describe([first, second]: Entry, textOf: (command: Command) => string |
   return `\`ct\`: ${ct}. \`vm\`: ${vm}`;
 }
 
-function overviewRow(entry: Entry): readonly string[] {
-  const names = entry.map((command) => `\`${shownCommandName(command)}\``).join(', ');
-  return [
-    `[${names}](#${titleOf(entry).replaceAll(/,? /g, '-')})`,
-    describe(entry, ({ summary }) => summary),
-    describe(entry, ({ risk }) => risk),
-    describe(entry, (command) => formatSteps(initStepsFor(command))),
-  ];
+function introduction(entry: Entry): string {
+  const summary = describe(entry, (command) => command.summary);
+  const risk = describe(entry, (command) => command.risk);
+  const steps = describe(entry, (command) => formatSteps(initStepsFor(command)));
+  const needs = steps === '' ? '' : `; needs ${steps}`;
+  return `${summary}. *(${risk}${needs})*`;
 }
 
 const formatSteps = (steps: readonly SetupStep[]): string => steps.map((step) => `\`--${step}\``).join(', ');
@@ -68,7 +75,7 @@ function entrySection(entry: Entry): string {
   const examples = [...first.examples, ...(second?.examples.slice(0, 1) ?? [])];
   const parts = [
     `## ${titleOf(entry)}`,
-    `${describe(entry, ({ summary }) => summary)}.`,
+    introduction(entry),
     `\`\`\`\n${examples.join('\n')}\n\`\`\``,
   ];
   const names = new Set(entry.flatMap(({ options }) => Object.keys(options)));
