@@ -73,11 +73,7 @@ export function goalsTable(): string {
 function entrySection(entry: Entry): string {
   const [first, second] = entry;
   const examples = [...first.examples, ...(second?.examples.slice(0, 1) ?? [])];
-  const parts = [
-    `## ${titleOf(entry)}`,
-    introduction(entry),
-    `\`\`\`\n${examples.join('\n')}\n\`\`\``,
-  ];
+  const parts = [`## ${titleOf(entry)}`, introduction(entry), `\`\`\`\n${examples.join('\n')}\n\`\`\``];
   const names = new Set(entry.flatMap(({ options }) => Object.keys(options)));
   const rows = [...names].map((name) => optionRow(entry, name));
   if (rows.length > 0) parts.push(markdownTable(['Option', 'Needed', 'What it is'], rows));
