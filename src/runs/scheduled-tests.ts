@@ -73,6 +73,6 @@ async function stopTest(test: RequestRecord, by: string, { clock, clusters, log,
     await clusters.get(cluster)?.writer.send(stopTaskStep(copy.node, upid, copy.vmid).call);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    log.warn({ run: id, upid, why: error.why }, 'the restore of a backup test could not be stopped, and is awaited');
+    log.warn({ run: id, upid, why: error.why }, 'the restore of a scheduled test could not be stopped, and is awaited');
   }
 }

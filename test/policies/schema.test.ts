@@ -19,7 +19,7 @@ test.each([
   ['read', 'Guest', 'guest.see'],
   ['read', 'Request', 'request.see'],
   ['routine', ANY, 'backup.test ct.resize ct.start file.restore file.undo replication.abort replication.disable snapshot.create snapshot.keep ssh.revoke vm.resize vm.start'],
-  ['disruptive', ANY, 'ceph.unset ct.create ct.reboot ct.restore ct.shutdown factor.reset ha.set person.add proxy.add service.restart ssh.extend ssh.grant ssh.sync vm.create vm.reboot vm.restore vm.shutdown'],
+  ['disruptive', ANY, 'ceph.unset ct.create ct.reboot ct.restore ct.shutdown factor.reset ha.set person.add person.remove proxy.add service.restart snapshot.delete ssh.extend ssh.grant ssh.sync vm.create vm.reboot vm.restore vm.shutdown'],
   ['destructive', ANY, 'vm.destroy'],
   ['control', 'Request', 'approve break-glass break-glass.review deny person.prove run.cancel withdraw'],
   ['control', 'Cluster', 'alert.ack alert.snooze alert.test'],

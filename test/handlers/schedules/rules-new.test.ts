@@ -24,7 +24,9 @@ test('a config that names no rule gets no message about them, but an answer when
   await world.runs('rules-weekly');
   expect(world.oscar.sees()).toEqual([]);
   await world.alice.says('rules check');
-  expect(await world.alice.reads('protection is off', 'This site has chosen no house rules')).not.toContain('swap');
+  const card = await world.alice.reads('protection is off', 'This site has chosen no house rules');
+  expect(card).toContain('Not checked, because house.ct gives no value for them: swap');
+  expect(card.split('Guest · Problem')[1]).not.toContain('swap');
 });
 
 test('a new violation is posted at once, several in one message, and the message says when it is over', async () => {

@@ -74,7 +74,15 @@ test('only these commands take several guests', () => {
     `ct ${verb}`,
     `vm ${verb}`,
   ]);
-  const others = ['set', 'snapshot create', 'backup run', 'replication add', 'ssh grant', 'ssh revoke'];
+  const others = [
+    'set',
+    'snapshot create',
+    'snapshot delete',
+    'backup run',
+    'replication add',
+    'ssh grant',
+    'ssh revoke',
+  ];
   expect(
     commands
       .filter(takesSeveralGuests)

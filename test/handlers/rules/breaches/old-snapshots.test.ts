@@ -88,7 +88,7 @@ test('a snapshot without a time is neither old nor in order', async () => {
 
 test('snapshots that cannot be read are not taken for none', async () => {
   const snapshots = async () => fail('unavailable', { what: 'Not read', why: 'timeout', next: 'try again' });
-  const context = { reader: { snapshots }, defaults: site, clock: { now: () => 0 } };
+  const context = { reader: { snapshots, nodes: async () => [] }, defaults: site, clock: { now: () => 0 } };
   const { byGuest, gaps } = await findOldSnapshots([{ vmid: 103 }] as never, context as never);
   expect([byGuest.has(103), gaps]).toEqual([false, ['The snapshots of 103 could not be read.']]);
 });

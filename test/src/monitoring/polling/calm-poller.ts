@@ -41,6 +41,7 @@ export function watching(nodes: number, instead: Record<string, unknown> = {}) {
         incidents: async () => [],
         markNewsTaken: async () => undefined,
         setting: async () => undefined,
+        requests: async () => [],
       },
       clock: { now: () => at * 1000 },
       log: makeLog('error'),

@@ -79,6 +79,7 @@ async function runs(
       saveMonitoring: async (_: string, stored: StoredMonitoring) => void kept.push(structuredClone(stored)),
       markNewsTaken: async () => undefined,
       setting: async () => undefined,
+      requests: async () => [],
     } as never,
     clock,
     log: { error: () => undefined } as never,
