@@ -1,6 +1,5 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest, GuestDetail } from '../../src/core/cluster/cluster.ts';
-import { throwRefusal } from '../../src/core/failure.ts';
 import { canonicalIp } from '../../src/core/network/ip-addresses.ts';
 import { isUnusedDisk } from '../../src/core/pve/volumes.ts';
 import { capitalize } from '../../src/core/text/format.ts';
@@ -39,26 +38,11 @@ export const storageServerCheck = defineCheck({
   },
 });
 
-/** A guest is shut down before it is overwritten, and so cannot serve the backup that is to replace it. */
-export const servesOwnBackupCheck = defineCheck({
-  name: 'serves-own-backup',
-  kinds: ['replace'],
-  async inspect(changes, context) {
-    for (const { vmid, backup } of changes) {
-      const guest = context.configured(vmid);
-      if (guest?.status !== 'running' || !backup) continue;
-      const storage = (await context.everything.backupStorages()).find(({ id }) => backup.startsWith(`${id}:`));
-      const server = storage?.settings['server'];
-      if (!storage || !server) continue;
-      const { served } = await findServedStorages(guest, new Map([[storage.id, server]]), context);
-      const why = `The guest serves the storage ${storage.id}, so its backup could not be read after the shutdown`;
-      if (served.length > 0) throwRefusal('conflict', { why, next: 'leave overwrite: out to get a copy' });
-    }
-    return {};
-  },
-});
-
-async function findServedStorages(guest: GuestDetail, servers: ReadonlyMap<string, string>, context: CheckContext) {
+export async function findServedStorages(
+  guest: GuestDetail,
+  servers: ReadonlyMap<string, string>,
+  context: CheckContext,
+) {
   // No guest serves its own disks, which spares most guests the question for their addresses.
   const others = [...servers].filter(([id]) => !usesStorage(guest, id));
   if (others.length === 0) return { guest, served: [] };

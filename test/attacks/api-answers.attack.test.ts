@@ -26,6 +26,9 @@ const RESOURCES = '/cluster/resources';
 const staging = (change: object) => (json: { data: unknown }) =>
   JSON.stringify({ data: (json.data as Rows).map((row) => (row['vmid'] === 120 ? { ...row, ...change } : row)) });
 
+/** The bot's own links to a guest's summary or console in Proxmox. */
+const PAGE_OF_GUEST = /^https:\/\/127\.0\.0\.1:\d+\/(#v1:0:=(lxc|qemu)%2F\d+[:\d]*|\?console=[\w=&.%-]+)$/;
+
 /** Oscar asks while that path answers something else; nothing he sees calls or links anybody. */
 async function lies(
   { world, says }: Scenario,
@@ -39,7 +42,8 @@ async function lies(
     const card = await says('oscar', ask, ...told);
     for (const message of world.slack.messages(OPS, { as: 'U000OSCAR' })) {
       const { mentions, links } = world.slack.liveMarkup(message);
-      expect([...mentions, ...links]).toEqual([]);
+      const foreignLinks = links.filter(({ url }) => !PAGE_OF_GUEST.test(url));
+      expect([...mentions, ...foreignLinks]).toEqual([]);
     }
     return card;
   } finally {
@@ -118,7 +122,7 @@ attack('keys from the prototype of every object change no object', async (scenar
 attack('an answer nested a hundred thousand times holds nobody up', async (scenario) => {
   const deep = ({ data }: { data: unknown }) =>
     `{"data":${JSON.stringify(data).replace('[{', `[{"x":${'['.repeat(100_000)}${']'.repeat(100_000)},`)}}`;
-  await lies(scenario, RESOURCES, deep, 'ct list', 'staging');
+  await lies(scenario, RESOURCES, deep, 'ct list', 'nested deeper than the limit');
 });
 
 attack('a redirect to another machine does not take the token along', async (scenario) => {

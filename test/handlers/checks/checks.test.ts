@@ -245,6 +245,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'removed-job': 'remove-job',
   'restored-disks': RESTORES,
   'root-only': RESTORES,
+  'serves-own-backup': 'replace',
   'same-address': `start reboot recover create ${RESTORES} rollback onboot address ha-add ha-start`,
   'running-twice': 'job-add job-run job-enable job-remove',
   'shared-number': NEW_GUESTS,

@@ -13,8 +13,8 @@ const noGuests = () => ({ ...fourNodes(), guests: [] });
 test('rules check gives each system its line, however much another has to say', async () => {
   const card = await answerOf('rules check', {}, noGuests(), seeing(systems));
   expect(card).toMatchObject({ title: 'House rules followed, 2 systems to improve: cluster off', tone: 'warning' });
-  expect(card.lines?.map(cardTextAsString)).toContain('VPN: 10.8.0.2 has no keepalive. To fix: set one.');
-  expect(card.lines).toContain('And 23 more: /pve system show system:ceph');
+  expect(card.details?.map(cardTextAsString)).toContain('VPN: 10.8.0.2 has no keepalive. To fix: set one.');
+  expect(card.details).toContain('And 23 more: /pve system show system:ceph');
 });
 
 test('the weekly list counts advice, and posts no address', async () => {
