@@ -1,4 +1,4 @@
-import { isScheduledTest } from '../core/backups/restore-tests/verdict.ts';
+import { copyOfTest, isScheduledTest } from '../core/backups/restore-tests/verdict.ts';
 import type { ClusterReader, Guest } from '../core/cluster/cluster.ts';
 import { Failed } from '../core/failure.ts';
 import { stopTaskStep } from '../core/operations/guest/stop-task.ts';
@@ -20,14 +20,9 @@ export async function findScheduledTests(store: Store, cluster: string): Promise
   return (await store.requests({ cluster, states: RUNNABLE_STATES })).filter(isScheduledTest);
 }
 
-const copyOf = ({ plan }: RequestRecord) => {
-  const probe = plan.steps[0]?.probe;
-  return probe?.kind === 'guest-restored' ? probe : undefined;
-};
-
 /** Changes a reader that nobody else uses, so that it lists neither the copies of these tests nor their memory. */
 export function hideCopies(reader: ClusterReader, tests: readonly RequestRecord[]): ClusterReader {
-  const isCopy = ({ vmid }: Guest) => tests.some((test) => copyOf(test)?.vmid === vmid);
+  const isCopy = ({ vmid }: Guest) => tests.some((test) => copyOfTest(test)?.vmid === vmid);
   const [guests, guestsOf, nodes] = [
     reader.guests.bind(reader),
     reader.guestsOf.bind(reader),
@@ -66,7 +61,7 @@ async function stopTest(test: RequestRecord, by: string, { clock, clusters, log,
     await store.askToStop(id, [{ at: clock.now(), id, kind: 'stop', who: 'bot', body: { state: 'running', by } }]);
   // Unpacking can take an hour. The undo of the test removes what its stopped task leaves.
   const upid = (await store.steps(id)).find(({ name, state }) => name === 'restore' && state === 'intent')?.upid;
-  const copy = copyOf(test);
+  const copy = copyOfTest(test);
   if (!upid || !copy || (await store.auditOf(id)).some(({ kind }) => kind === 'overrule')) return;
   await store.audit([{ at: clock.now(), id, kind: 'overrule', who: 'bot', body: { upid } }]);
   try {

@@ -24,6 +24,11 @@ export type TestVerdict =
 export const isScheduledTest = ({ actor, command }: Pick<RequestRecord, 'actor' | 'command'>): boolean =>
   command === BACKUP_TEST && actor.platform === 'bot';
 
+export function copyOfTest({ plan }: Pick<RequestRecord, 'plan'>) {
+  const probe = plan.steps[0]?.probe;
+  return probe?.kind === 'guest-restored' ? probe : undefined;
+}
+
 /** The wait for the agent is the gate of the step that stops the copy. */
 export const agentOfCopy = (rows: readonly StepRecord[]): BootResult['agent'] | undefined =>
   (rows.find(({ name }) => name === 'stop')?.result as Partial<BootResult> | undefined)?.agent;

@@ -3,7 +3,7 @@ import { backupTests } from '../../../../handlers/schedules/backup-tests.ts';
 import { loadReadResults } from '../../../../src/core/backups/read-results.ts';
 import { OPS, type World } from '../../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
-import { container, MINUTE, ON_CALL, onCopies, openSite, passes, runsEnd, vm, vmidsOf } from './site.ts';
+import { container, MINUTE, ON_CALL, onCopies, openSite, passes, runsEnd, turnClocks, vm, vmidsOf } from './site.ts';
 
 async function typesTest(world: World, vmid = 100) {
   await world.alice.says(`backup test ${vmid}`);
@@ -53,6 +53,39 @@ test('a VM whose backup does not unpack fails its test, and no blank VM is left'
   expect(await world.request()).toMatchObject({ state: 'failed', left: [], note: expect.stringContaining('chunk') });
   expect(vmidsOf(world)).toEqual([100]);
   expect(await answerTo(world, 'backup list 100', 'VM 100')).toMatch(/test FAILED .*did not unpack/);
+});
+
+describe('a bot that is away for hours while a copy runs', () => {
+  async function returnsAfter(meanwhile: (world: World) => void) {
+    const world = await openSite([vm(100, 'erp')]);
+    onCopies(world, (copy) => Object.assign(copy, { hangsAtBoot: true }));
+    await world.alice.says('backup test 100');
+    await world.alice.runsIt('Run it');
+    const isAsked = () => world.simulator.requests.some(({ path }) => path.endsWith('/101/agent/info'));
+    await world.slack.waitFor(isAsked, 'the wait for the agent');
+    await world.restart(() => {
+      turnClocks(world, 180 * MINUTE);
+      meanwhile(world);
+    });
+    await runsEnd(world);
+    return world;
+  }
+
+  test('removes the copy when it is back, and does not call the test failed', async () => {
+    const world = await returnsAfter(() => {});
+    expect(await world.request()).toMatchObject({ left: [], note: expect.stringContaining('was away for 3 h') });
+    expect(vmidsOf(world)).toEqual([100]);
+    expect(await answerTo(world, 'backup list', 'cluster off')).toMatch(/^✅/);
+  });
+
+  test('leaves a copy that somebody has connected meanwhile, and names it', async () => {
+    const world = await returnsAfter((world) => {
+      const { config } = world.guest(101)!;
+      config['net0'] = String(config['net0']).replace(',link_down=1', '');
+    });
+    expect((await world.request()).left.join()).toContain('Removing the copy 101');
+    expect(world.guest(101)).toMatchObject({ running: true });
+  });
 });
 
 describe('a copy whose agent stays silent', () => {
