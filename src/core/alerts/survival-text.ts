@@ -5,7 +5,7 @@ import { guestsPart, vmidAndName } from '../text/parts.ts';
 import { ALERT_KEYS } from './alert-keys.ts';
 import type { GuestName } from './news-facts.ts';
 import { KINDS, type NewsKind } from './news-kinds.ts';
-import { isAboutWholeQuestion, type Outcome } from './outcome.ts';
+import { isAboutWholeQuestion, MISSING_MOUNTS_KEY, type Outcome } from './outcome.ts';
 
 /** Every card names the guests that would not come back in these words. ../ha/survival.ts judges them. */
 
@@ -21,8 +21,10 @@ export const SURVIVAL_NEWS = { cause: 'survival', isQuiet: true } as const;
 export const isSurvivalKey = (key: string): boolean => ALERT_KEYS.survival.matches(key);
 
 /** The label of an alert's kind, unless it only borrows that. A later release may have stored a kind that is unknown here. */
-export const labelOfAlert = (kind: NewsKind, key: string): string =>
-  isSurvivalKey(key) ? SURVIVAL_LABEL : (KINDS[kind]?.label ?? kind);
+export function labelOfAlert(kind: NewsKind, key: string): string {
+  if (key === MISSING_MOUNTS_KEY) return 'Mount point NOT BACKED UP';
+  return isSurvivalKey(key) ? SURVIVAL_LABEL : (KINDS[kind]?.label ?? kind);
+}
 
 const MAX_NAMED = 4;
 const MAX_LINES = 4;

@@ -103,7 +103,6 @@ function listSubjects(members: readonly News[]): string {
 const isRootCause = ({ kind }: News): boolean => KINDS[kind].topic === 'storage';
 
 export function problemLabel({ kind, facts, incident }: News): string {
-  if (incident === MISSING_MOUNTS_KEY) return 'Mount point NOT BACKED UP';
   if (kind === 'storage-full' && Number(facts?.percent) >= 99.5) return 'Storage FULL';
   return labelOfAlert(kind, incident);
 }

@@ -65,6 +65,8 @@ const isInJob = (guest: ListedGuest, { backups }: DetectorWorld): boolean =>
 function seeConfig(memory: Memory, answer: Observation, world: DetectorWorld): void {
   const { vmid, setup } = readGuestConfig(answer);
   if (!setup) return;
+  // The copy of a backup test looks like this, and is gone within minutes. A guest that stays is named after its first backup.
+  if (setup.networks.every(({ linkDown }) => linkDown) && world.backups?.good[vmid] === undefined) return;
   const { readAt = 0, mounts: before = [] } = memory.guests[vmid] ?? {};
   const forgotten = forgottenMountPoints({ ...setup, vmid }, (owner) => owner in world.guests).map(
     ({ key, mountpoint = '' }): Mount => ({ key, path: mountpoint }),

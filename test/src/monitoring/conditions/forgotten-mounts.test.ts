@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest';
+import { labelOfAlert } from '../../../../src/core/alerts/survival-text.ts';
 import { HOUR, MINUTE } from '../../../../src/core/basics/time-units.ts';
 import { outcomesIn } from '../../../../src/monitoring/outcomes.ts';
 import { PlainDetectorDriver } from '../detector-driver.ts';
 
 const START = 1_800_000_000;
 const DATA = 'z:subvol-103-disk-1,mp=/srv/data';
+const CARD = 'name=eth0,bridge=vmbr0';
 
 function openSite(inJob = '103,104') {
   const watch = new PlainDetectorDriver();
@@ -25,8 +27,12 @@ function openSite(inJob = '103,104') {
   backsUp(START - HOUR);
   return {
     backsUp,
-    reads: (vmid: number, mp0: string | undefined, at: number) =>
-      watch.sees(`/nodes/ovh1/lxc/${vmid}/config`, { rootfs: `z:subvol-${vmid}-disk-0`, ...(mp0 && { mp0 }) }, at),
+    reads: (vmid: number, mp0: string | undefined, at: number, net0 = CARD) =>
+      watch.sees(
+        `/nodes/ovh1/lxc/${vmid}/config`,
+        { net0, rootfs: `z:subvol-${vmid}-disk-0`, ...(mp0 && { mp0 }) },
+        at,
+      ),
     newsAt: (at: number) => watch.waits(at).filter(({ incident }) => incident === 'backup-mounts'),
     stateAt: (at: number) =>
       outcomesIn(watch.memory, at).find(({ guest, question }) => question === 'backup' && guest?.vmid === 103)?.state,
@@ -52,6 +58,13 @@ test('a container in no job is left to the alert about that', () => {
   expect(site.newsAt(START + MINUTE)).toEqual([]);
 });
 
+test('a disconnected container is named only if it has a backup, which the copy of a backup test has not', () => {
+  const site = openSite();
+  site.reads(103, DATA, START, `${CARD},link_down=1`);
+  site.reads(104, 'z:subvol-104-disk-1,mp=/srv', START, `${CARD},link_down=1`);
+  expect(site.newsAt(START + 2 * MINUTE)).toMatchObject([{ parts: ['103 mp0'] }]);
+});
+
 test('containers that are read one after the other share one alert, which mentions nobody', () => {
   const site = openSite();
   site.reads(103, DATA, START);
@@ -73,4 +86,8 @@ test.each([
   site.backsUp(START + 2 * HOUR);
   const ends = [atOnce, site.newsAt(START + 2 * HOUR + MINUTE)].map((news) => news.map(({ phase }) => phase));
   expect(ends).toEqual(when === 'at once' ? [['ends'], []] : [[], ['ends']]);
+});
+
+test('a silence of the alert names a mount point, although the alert has the kind of a missing system disk', () => {
+  expect(labelOfAlert('system-disk-left-out', 'backup-mounts')).toBe('Mount point NOT BACKED UP');
 });
