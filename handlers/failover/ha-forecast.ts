@@ -152,7 +152,7 @@ export function adviceToSurvive(guest: GuestDetail, survival: Survival, { ha }: 
   if (lacks.paused) return adviceToEnableJob(lacks.paused, node);
   if (lacks.kind === 'disk' && !lacks.next) return commandText('replication add', { vmid, target: node });
   const mend = lacks.next ?? `give ${node} what it lacks`;
-  return cardText`${mend}, or take it out of HA: ${commandText('ha remove', { vmid })}`;
+  return cardText`${mend}, or give up its failover: ${commandText('ha remove', { vmid })}`;
 }
 
 export const waitForFirstCopy = (job: string): CardText =>

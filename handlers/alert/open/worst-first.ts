@@ -2,7 +2,7 @@ import { isProblem } from '../../../src/core/alerts/accepted.ts';
 import type { AlertReader, Incident } from '../../../src/core/alerts/incident.ts';
 import { withoutAges } from '../../../src/core/alerts/incident.ts';
 import type { Severity } from '../../../src/core/alerts/news.ts';
-import { expectedLine } from '../../../src/core/alerts/outcome-text.ts';
+import { expectedLine, isNamedByOutcomes } from '../../../src/core/alerts/outcome-text.ts';
 import { linesAtMost } from '../../../src/core/text/format.ts';
 
 const MAX_EXPECTED = 10;
@@ -25,10 +25,12 @@ export async function readOpenAlerts(
     (alert) => !isProblem(alert, byCluster[clusters.indexOf(alert.cluster)] ?? [], keepOff),
   );
   const expected = await Promise.all(
-    accepted.map(async (alert) => {
-      const { title } = await alerts.card(withoutAges(alert));
-      return expectedLine(`${title}${clusters.length > 1 ? `, cluster ${alert.cluster}` : ''} · ${alert.id}`);
-    }),
+    accepted
+      .filter((alert) => !isNamedByOutcomes(alert))
+      .map(async (alert) => {
+        const { title } = await alerts.card(withoutAges(alert));
+        return expectedLine(`${title}${clusters.length > 1 ? `, cluster ${alert.cluster}` : ''} · ${alert.id}`);
+      }),
   );
   const open = unsorted.filter((alert) => !accepted.includes(alert));
   const exceptions = byCluster.flatMap((some, index) => some.map((one) => ({ ...one, shownCluster: clusters[index] })));

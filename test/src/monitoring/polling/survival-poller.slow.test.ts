@@ -71,6 +71,26 @@ test('guests that come under HA later share one message, which mentions nobody',
   expect(JSON.stringify(posted)).not.toContain('S000ONCALL');
 });
 
+test('the first card gives each weak guest its reason, and once accepted, status names each guest once', async () => {
+  const world = await openSite({}, (spec) => void spec.ha?.push({ sid: 'ct:101', state: 'started' }));
+  await world.oscar.reads(MONITORING_STARTED, '104 mongodb: ovh4 has no copy of rootfs');
+  const [alert] = await alerts(world);
+  await world.alice.says(`alert silence id:${alert?.id} reason:known`);
+  await world.alice.runsIt('Run it');
+  await world.becomes('done');
+  await world.oscar.says('status');
+  const status = await world.oscar.reads('Quorum OK', 'Expected: Failover of 104 mongodb');
+  expect(status).not.toContain('Expected: HA may NOT START');
+});
+
+test('ha list does not blame a node that is up for a config that cannot be read', async () => {
+  const world = await openSite({}, (spec) => void spec.ha?.pop());
+  const fault = { kind: 'answer', status: 500, reason: 'broken' } as const;
+  world.simulator.onRequest({ method: 'GET', path: /lxc\/103\/(config|pending)/, times: 99 }, fault);
+  await world.oscar.says('ha list');
+  await world.oscar.reads('protection of 1 of 1 guest UNKNOWN', 'not checked: its config cannot be read');
+});
+
 test.each([
   ['bascule@pve!operate', 'bad', 'ovh3 no longer has the replica of rootfs'],
   ['bascule@pve!watch', 'good', 'Not checked for 103 nutrition: whether its replica is still on its target'],
