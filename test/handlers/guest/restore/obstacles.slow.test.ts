@@ -129,6 +129,17 @@ test('a container whose disk is lost comes back once what is left of it is destr
   expect(existsSync(`${world.simulator.files(115)}/etc/hostname`)).toBe(true);
 });
 
+test('a container whose disk is lost comes back at once on another storage', async () => {
+  const world = await withBackup(115);
+  const { storages } = world.simulator.world.state;
+  storages.set('tank', { ...storages.get('local-zfs')!, id: 'tank' });
+  world.simulator.world.dropVolume('local-zfs:subvol-115-disk-0');
+  await isRefused(world, 115, 'is lost', 'choose another storage:');
+  await overwrite(world, 115, 'storage:tank');
+  expect(world.guest(115)!.config.rootfs).toMatch(/^tank:/);
+  expect(existsSync(`${world.simulator.files(115)}/etc/hostname`)).toBe(true);
+});
+
 test('after a second overwrite before replication has run, the result’s button renews it', async () => {
   const world = await withBackup(104, { simulator: { speed: 1000 } });
   const { simulator } = world;
