@@ -112,12 +112,12 @@ describe('ssh grant', () => {
     expect(refusal).toMatchObject({ kind: 'forbidden', why: expect.stringContaining('does not allow sudo') });
   });
 
-  test('other lines stay beside a current grant and are told; one of the same key outlives the lease, which is told too', async () => {
+  test('other lines stay beside a current grant and are told, also one of the same key', async () => {
     const there = accessGranted();
     there.users[103] = [user('alice-hub', { keys: [key('stranger'), key('alice')] })];
     const plan = await grant(there);
-    expect(dangerCodes(plan)).toEqual(['foreign-lines', 'key-without-lease']);
-    expect(plan.risks[1]!.says).toContain(keyOf('alice').fingerprint);
+    expect(dangerCodes(plan)).toEqual(['foreign-lines']);
+    expect(plan.risks[0]!.says).toContain(keyOf('alice').fingerprint);
   });
 
   test('a container without an address gets no jump host, and the card says so', async () => {
