@@ -20,6 +20,7 @@ export const accessDeparted = defineSchedule({
   summary: 'Ends the SSH grants of a person once every chat confirms that they have left',
   schedule: '* * * * *',
   budget: 200,
+  runsWithoutChannel: true,
   isCheck: true,
   run: (context) => run(context),
 });

@@ -42,6 +42,7 @@ export const keyDrift = defineSchedule({
   summary: "Compares people's keys on GitHub with the granted ones, reports every change and removes deleted keys",
   schedule: '*/30 * * * *',
   budget: 20,
+  runsWithoutChannel: true,
   after: ['ssh sync', 'ssh keep', 'ssh revoke', 'person remove'],
   run: (context) => run(context),
 });

@@ -1,6 +1,12 @@
 import type { Config } from '../config/schema.ts';
 import type { ChatPlace, Platform, PostedMessage } from '../core/chat/chat.ts';
-import { type ChatService, PLATFORM_IDS, PLATFORMS, platformOfChannel } from '../core/chat/platforms.ts';
+import {
+  type ChatService,
+  configuredServices,
+  PLATFORM_IDS,
+  PLATFORMS,
+  platformOfChannel,
+} from '../core/chat/platforms.ts';
 import { type GuestVisibility, SEES_ALL } from '../core/people/guest-visibility.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 
@@ -29,6 +35,12 @@ export function noticePlaces(
   // Several entries may name one channel, as for different severities.
   return [...new Map(places.map((place) => [placeKey(place), place])).values()];
 }
+
+/** Where the requests of a cluster's schedules are made. Without a channel that is a place in which nothing is shown. */
+export const schedulePlace = (config: ChannelConfig, cluster: string): ChatPlace =>
+  noticePlaces(config, cluster)[0] ?? { platform: configuredServices(config)[0] ?? 'slack', channel: '' };
+
+export const isNowhere = ({ channel }: ChatPlace): boolean => channel === '';
 
 /** Every channel that gets some of a cluster's alerts. */
 export function alertPlaces(config: ChannelConfig, cluster: string): readonly ChatPlace[] {

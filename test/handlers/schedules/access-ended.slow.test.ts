@@ -24,12 +24,13 @@ const CLOSED = { isLocked: true, hasSudo: false, hasOurKeys: false };
 const OPEN = { isLocked: false, hasSudo: true, hasOurKeys: true };
 const UNLOCKED = { ...CLOSED, isLocked: false };
 
-async function open(policy = {}): Promise<void> {
+async function open(policy = {}, cluster = {}): Promise<void> {
   const opened = await openWorld({
     ssh: true,
     simulator: { speed: 0 },
     token: 'root@pam!root',
     config: { policy: { preset: 'solo', ...policy } },
+    cluster,
     automations: [accessAfterStart, accessDeparted, accessEnded, keyDrift],
   });
   world = opened;
@@ -148,6 +149,44 @@ test('a node that cannot lock removes keys and sudo, is reported once, and locks
   await after(0);
   expect(account(120)).toEqual(CLOSED);
   expect(world.alice.sees().slice(messages)).toEqual([expect.stringContaining('Resolved')]);
+});
+
+test('person remove says so where a node cannot lock, and the removal of the account that it names works', async () => {
+  await open();
+  behaveAsReleased(world.simulator.sshd(world.guest(120)!.node).program);
+  await granted(120);
+  const removal = 'ssh revoke person:oscar vmid:120 account:remove';
+  expect(await does('person remove oscar', 'failed')).toContain(removal);
+  await world.alice.reads('partly done', 'bascule node update');
+  await does(removal);
+  expect(passwdLine(120)).toBeUndefined();
+});
+
+test('access ends also on a cluster that has no channel, where a failure goes to the log', async () => {
+  await open({}, { alerts: [] });
+  behaveAsReleased(world.simulator.sshd(world.guest(110)!.node).program);
+  for (const vmid of [120, 110]) await granted(vmid);
+  const messages = world.alice.sees().length;
+  for (const seconds of [3600, 60, 60]) {
+    passes(seconds);
+    world.bot.schedules.tick();
+    await world.settled();
+  }
+  expect([account(120), account(110)]).toEqual([CLOSED, UNLOCKED]);
+  expect(world.logged.join()).toContain('Ended SSH access NOT closed');
+  expect(world.alice.sees()).toHaveLength(messages);
+  expect(await world.store.undelivered()).toEqual([]);
+});
+
+test('an extension that is asked for after the end names the grant with the same sudo, unless that was revoked', async () => {
+  await open();
+  for (const vmid of [120, 110]) await granted(vmid);
+  await does('ssh revoke person:oscar vmid:110');
+  await after(60);
+  await world.alice.says('ssh extend person:oscar vmid:120 for:2h');
+  await world.alice.reads('The access ended', 'ssh grant person:oscar vmid:120 for:2h sudo:yes');
+  await world.alice.says('ssh extend person:oscar vmid:110 for:2h');
+  expect(await world.alice.reads('has no access to this guest')).not.toContain('sudo');
 });
 
 test('a revoke whose lock fails has ended the grant all the same, and the lock follows', async () => {

@@ -146,7 +146,7 @@ test('a schedule that nobody knows is refused at the start, with the one that wa
   expect((refused as Failed).why).toContain('no schedule mornign, did you mean morning?');
 });
 
-test('no scheduled task runs for a cluster without a channel', async () => {
+test('an ordinary schedule does not run for a cluster without a channel', async () => {
   const { world, runs } = await openWithSchedule({ cluster: { alerts: [] } });
   await passes(world, 2 * HOUR);
   expect(runs).toEqual([]);
