@@ -32,12 +32,7 @@ export async function retentionBesideOtherJobs(
   { everything }: Pick<PlanContext, 'everything'>,
 ): Promise<BackupRetention | undefined> {
   const [jobs, stores] = await Promise.all([everything.backupJobs(), BackupStorages.open(everything)]);
-  const readRule = async (job: BackupJob): Promise<OtherJob[]> => {
-    const shared = guests.find((guest) => backupJobIncludes(job, guest));
-    return shared ? [{ id: job.id, keep: await stores.ruleOf(job, shared.node) }] : [];
-  };
-  const onStorage = jobs.filter((job) => job.enabled && backupJobStorage(job) === storage);
-  const others = (await Promise.all(onStorage.map(readRule))).flat();
+  const others = await readRules(jobsOnStorage(jobs, guests, storage), guests, stores);
   const keep = typed ?? others[0]?.keep;
   if (keep === undefined || others.every((other) => isSameRule(other.keep, keep))) return keep;
   return refuseDifferentRules(keep, others, storage);
@@ -46,7 +41,41 @@ export async function retentionBesideOtherJobs(
 const isSameRule = (one: BackupRetention, other: BackupRetention): boolean =>
   retentionParameter(one) === retentionParameter(other);
 
-function refuseDifferentRules(keep: BackupRetention, others: readonly OtherJob[], storage: string): never {
+/** Refuses to add guests to a job that would prune what another job keeps of them on the same storage. */
+export async function assertJobCanShare(
+  job: BackupJob,
+  joining: readonly Guest[],
+  jobs: readonly BackupJob[],
+  { everything }: Pick<PlanContext, 'everything'>,
+): Promise<void> {
+  const storage = backupJobStorage(job);
+  const sharing = jobsOnStorage(jobs, joining, storage);
+  const [guest] = joining;
+  if (!guest || sharing.length === 0) return;
+  const stores = await BackupStorages.open(everything);
+  const keep = await stores.ruleOf(job, guest.node);
+  const others = await readRules(sharing, joining, stores);
+  if (others.every((other) => isSameRule(combineRetentions(keep, other.keep), keep))) return;
+  const { why, offers, commands } = describeConflict(keep, [{ id: job.id, keep }, ...others], storage);
+  const next = cardText`give them one rule, and ask again: ${commands}. Or choose a job on another storage`;
+  throwRefusal('conflict', { why, next, offers });
+}
+
+const jobsOnStorage = (jobs: readonly BackupJob[], guests: readonly Guest[], storage: string): readonly BackupJob[] =>
+  jobs.filter(
+    (job) => job.enabled && backupJobStorage(job) === storage && guests.some((guest) => backupJobIncludes(job, guest)),
+  );
+
+async function readRules(jobs: readonly BackupJob[], guests: readonly Guest[], stores: BackupStorages) {
+  const readRule = async (job: BackupJob): Promise<OtherJob[]> => {
+    const shared = guests.find((guest) => backupJobIncludes(job, guest));
+    return shared ? [{ id: job.id, keep: await stores.ruleOf(job, shared.node) }] : [];
+  };
+  return (await Promise.all(jobs.map(readRule))).flat();
+}
+
+/** The offers give each of these jobs the rule that keeps all that `keep` or any of them would. */
+function describeConflict(keep: BackupRetention, others: readonly OtherJob[], storage: string) {
   const rules = others.map((other) => `job ${other.id} keeps ${describeBackupRetention(other.keep)}`).join('; ');
   const why = `Jobs that share guests and a storage prune each other’s backups, so they need the same retention. On ${storage}, ${rules}`;
   const combined = others.reduce((rule, other) => combineRetentions(rule, other.keep), keep);
@@ -62,6 +91,11 @@ function refuseDifferentRules(keep: BackupRetention, others: readonly OtherJob[]
     offers.map(({ command, options }) => commandText(command, options)),
     ' and ',
   );
+  return { why, inWords, offers, commands };
+}
+
+function refuseDifferentRules(keep: BackupRetention, others: readonly OtherJob[], storage: string): never {
+  const { why, inWords, offers, commands } = describeConflict(keep, others, storage);
   const next =
     offers.length === 0
       ? `leave keep: out, since ${inWords} includes your rule. Or choose another storage:`

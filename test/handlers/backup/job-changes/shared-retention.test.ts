@@ -27,3 +27,16 @@ test.each<Row>([
   ['has its own rule beside a disabled job', keeps('4 weekly'), jobs({ enabled: false }), WEEKLY],
 ])('a new job %s', (_, expected, ...given) =>
   expectPlan('backup add', expected, mayChangeJobs, typed({ job: 'weekly', vmid: '103', storage: 'backups' }), ...given));
+
+const WEEKLY_JOB = { vmids: [110], keep: { weekly: 4 } };
+const joins = { intent: { job: 'job1' } };
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['is refused if that would prune what the first keeps', refused(/job:job1 keep:"7 daily, 4 weekly" and .*job:job0 keep:"7 daily, 4 weekly"/), jobs({}, WEEKLY_JOB)],
+  ['works once both have that rule', joins, jobs({ keep: { daily: 7, weekly: 4 } }, { ...WEEKLY_JOB, keep: { daily: 7, weekly: 4 } })],
+  ['works if it keeps all that the first does', joins, jobs({}, { ...WEEKLY_JOB, keep: { daily: 14 } })],
+  ['works on another storage', joins, jobs({ storage: 'local' }, WEEKLY_JOB)],
+  ['works if the first is disabled', joins, jobs({ enabled: false }, WEEKLY_JOB)],
+])('adding a guest to a second job %s', (_, expected, ...given) =>
+  expectPlan('backup cover', expected, mayChangeJobs, typed({ job: 'job1', vmid: '103' }), ...given));
