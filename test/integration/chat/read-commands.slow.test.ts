@@ -234,7 +234,7 @@ describe('habits', () => {
   });
 
   test.each([
-    ['pct enter 103', 'Use your own ssh'],
+    ['pct enter 103', 'ssh grant gives SSH access'],
     ['pvecm expected 1', 'quorum shows the votes'],
     ['approve', 'Understood as /pve approval list'],
   ])('%s is answered with what to do instead', async (says, reads) => {
