@@ -79,6 +79,7 @@ async function measure(clusters: number): Promise<Cost> {
             name,
             observe: (endpoint: string) => look(name, endpoint),
             observeAllNodes: async (endpoint: string) => [await look(name, endpoint)],
+            balancedAddresses: async () => [],
           } as Partial<ClusterConnection> as ClusterConnection,
         ] as const,
     );

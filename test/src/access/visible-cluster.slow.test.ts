@@ -206,12 +206,14 @@ describe('somebody who may see only some guests', () => {
     // An alert in the channel is for everybody, and may be edited meanwhile, so messages are told apart by their ids.
     const messages = () => world.slack.messages(OPS, { as: PEOPLE.oscar.slack });
     const before = new Set(messages().map(({ ts }) => ts));
+    expect(world.guest(117)).toMatchObject({ node: 'ovh1', running: true });
     await answer('oscar', 'node drain ovh1');
     await world.nina.clicks('Approve', (await world.request()).id);
     await world.becomes('done');
     await world.settled();
     const shown = messages().flatMap((message) => (before.has(message.ts) ? [] : world.slack.visibleText(message)));
-    expect(shown.join('\n')).toContain('(hidden)');
+    expect(world.guest(117)!.node).not.toBe('ovh1');
+    expect(shown.join('\n')).toContain('101 proxy: now on');
     expect(leaksIn(shown.join('\n'))).toEqual([]);
   });
 

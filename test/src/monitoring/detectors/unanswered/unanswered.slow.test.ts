@@ -112,11 +112,13 @@ function monitor({ ignore = [] as string[], watch = {} } = {}) {
       },
       markNewsTaken: async () => undefined,
       setting: async () => undefined,
+      requests: async () => [],
     },
     onNews: async (_: string, news: News[]) => void site.news.push(...news),
   };
   const observeAllNodes = async (endpoint: string) => (endpoint.endsWith('/qdevice') ? [await observe(endpoint)] : []);
-  const start = () => new ClusterPoller('off', { observe, observeAllNodes } as never, parts as never);
+  const start = () =>
+    new ClusterPoller('off', { observe, observeAllNodes, balancedAddresses: async () => [] } as never, parts as never);
   const site = {
     poller: start(),
     asked: [] as string[],
