@@ -11,6 +11,7 @@ const asInHelp = (word: string): string =>
     .join(' ');
 
 const NAME_THE_GUESTS = cardText`Bascule needs the guests by name, tag or pool. Write web1,web2 or tag:web or pool:staging in place of the guest. ${asCode('{root}list')} shows the guests.`;
+const DELETE_SNAPSHOTS = cardText`Bascule deletes snapshots by name, also on several guests: ${asCode('{root}snapshot delete tag:TAG NAME')}. ${asCode('{root}snapshot list older:7d')} shows the old ones.`;
 const ROLES_ARE_IN_CONFIG = cardText`Roles are set in the config of Bascule, not from the chat. ${asCode('{root}whoami')} shows yours.`;
 const JOB_EXAMPLE = asCode('{root}replication add GUEST NODE schedule:*/30 rate:50');
 const CHANGE_A_JOB = cardText`Bascule changes the schedule or rate of a job with ${JOB_EXAMPLE}. For other settings, in Proxmox: the guest → Replication.`;
@@ -36,6 +37,7 @@ export const LIMITS: Vocabulary['limits'] = [
   limit('passthrough|gpu|usb|pci', 'Bascule does not pass devices to guests. In Proxmox: the guest → Hardware or Resources.'),
   limit('upload|push|scp, edit|write|DELETE {path} !LOST|RESTORE', 'Bascule shows and restores files, but does not upload, edit or delete them. Use your own ssh.'),
   limit('start|REBOOT|SHUTDOWN all|everything', NAME_THE_GUESTS),
+  limit('DELETE SNAPSHOT all|everything|older', DELETE_SNAPSHOTS),
   limit('stop|destroy|delete all|everything', cardText`Bascule does this for one guest or node at a time. ${asCode('{root}list')} shows the guests.`),
   limit('change|edit|modify|limit|throttle REPLICA', CHANGE_A_JOB),
   limit('DELETE|PAUSE|RESUME|RUN REPLICA {guest} {node}', cardText`Bascule could not match this line to a replication job. ${asCode('{root}replication list')} shows the jobs.`),
