@@ -1,4 +1,5 @@
 import { distance } from 'fastest-levenshtein';
+import { linkToGuest } from '../core/chat/proxmox-links.ts';
 import type { ClusterReader, Guest, GuestType } from '../core/cluster/cluster.ts';
 import { fail } from '../core/failure.ts';
 import { GUEST_WORD } from '../core/pve/type-words.ts';
@@ -78,11 +79,12 @@ export async function guestsOrTemplates(reader: Pick<ClusterReader, 'guests' | '
   return [...guests, ...(await reader.guestTemplates())];
 }
 
-export function failAsTemplate({ name, type, vmid }: Guest): never {
+export function failAsTemplate(template: Guest): never {
+  const { name, type, vmid } = template;
   return fail('not-found', {
     what: `${TYPE_LABELS[type]} ${vmid} ${name} is a template`,
     why: 'This command does not take templates',
-    next: cardText`manage it in Proxmox. ${asCode(`{root}show ${vmid}`)} shows its settings`,
+    next: cardText`manage it in ${linkToGuest(template, 'Proxmox')}. ${asCode(`{root}show ${vmid}`)} shows its settings`,
   });
 }
 

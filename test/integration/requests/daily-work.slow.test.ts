@@ -64,4 +64,9 @@ test('show, console and a refusal link to the guest, at the address of its node 
   await oscar.says('set staging ostype:debian');
   await oscar.reads('change it in');
   expect(linksFor(world)).toEqual(['https://pve.example.org/#v1:0:=lxc%2F120']);
+  world.guest(200)!.template = true;
+  await world.polls();
+  await oscar.says('console 200');
+  await oscar.reads('is a template');
+  expect(linksFor(world)).toEqual(['https://pve.example.org/#v1:0:=qemu%2F200']);
 });
