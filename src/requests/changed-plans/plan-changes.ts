@@ -5,6 +5,7 @@ import { membersOfPlan } from '../../core/plans/members.ts';
 import type { Plan } from '../../core/plans/plan.ts';
 import { guestLabel } from '../../core/pve/guest-label.ts';
 import { cardTextAsString } from '../../core/text/card-text.ts';
+import { formatIsoDateTime } from '../../core/text/format.ts';
 import { sayOnce } from '../../core/text/say-once.ts';
 import { describeGuestChanges } from './guest-changes.ts';
 
@@ -73,6 +74,8 @@ function intentPhrases({ intent }: Plan): readonly string[] {
   return Object.entries(intent).flatMap(([name, value]) => {
     // The earlier plan comes from the store, which keeps no such field.
     if (value === undefined) return [];
+    // This tells a snapshot from a later one of the same name, and nobody can read it as a number.
+    if (name === 'at' && typeof value === 'number') return [`the one of ${formatIsoDateTime(value * 1000, 'UTC')} UTC`];
     const text = typeof value === 'string' ? value : canonicalJson(value);
     const words = name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
     if (typeof value === 'boolean') return [value ? words : `not ${words}`];
