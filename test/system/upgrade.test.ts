@@ -57,7 +57,7 @@ const SET_UPS = [
   { name: '0.4.0', ...GLOBAL, folder: 'root/old', prefix: 'usr' },
 ];
 
-/** The manual of 0.13.0 upgrades with these lines, and today's goes back with them. */
+/** The manual of 0.13.0 upgrades with these lines. */
 const FIVE_LINES = [
   'npm ci',
   'rm -f /usr/local/bin/bascule',
@@ -66,6 +66,8 @@ const FIVE_LINES = [
   'bascule doctor',
 ];
 const WITHOUT_NPM_CI = FIVE_LINES.slice(1);
+/** Today's manual goes back with these, after `npm ci`. */
+const GOING_BACK = FIVE_LINES.slice(2);
 
 /** This checkout has already done what `npm ci` does. */
 const withOurLibraries = (lines: readonly string[]) =>
@@ -285,7 +287,7 @@ test.runIf(IS_FULL_RUN)(
     await expectRequests(...afterUpgrade);
     expect(keysIn(101)).toContain(ed25519('oscar'));
 
-    await type('root/old', [...WITHOUT_NPM_CI.map((line) => `${line} || true`), 'bascule audit verify']);
+    await type('root/old', [...GOING_BACK.map((line) => `${line} || true`), 'bascule audit verify']);
     expect(runningVersion()).toBe(oldVersion);
     const before = seenBy('U000OSCAR').length;
     asks('ssh list');
