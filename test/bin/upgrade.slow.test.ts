@@ -106,7 +106,7 @@ describe('with systemd', () => {
       readdirSync(at('var/backups/bascule')).filter((name) => /^before-upgrade-20.*\.gz$/.test(name)),
     ).toHaveLength(3);
     expect(readdirSync(at('usr/lib'))).toEqual(['node_modules']);
-  }, 300_000);
+  });
 
   test('a service that runs from the clone keeps its libraries if npm cannot fetch the new ones', async () => {
     const { at, read, put, type } = await openClone();
@@ -163,7 +163,7 @@ describe('with Compose', () => {
   });
 });
 
-anyTest('a running bot sends its first page after its files are gone', { timeout: 120_000 }, async () => {
+anyTest('a running bot sends its first page after its files are gone', async () => {
   const { folder, at } = openTempFolder();
   const { writeConfig, slack } = await openTwoClusters(folder);
   let pages = 0;
@@ -180,10 +180,10 @@ anyTest('a running bot sends its first page after its files are gone', { timeout
   writeConfig(at('bot'), { pagers: { phone: { url, service: 'webhook' } } });
   cpSync(dirname(BUNDLED_MAIN), at('program'), { recursive: true });
   const bot = run([process.execPath, at('program/main.mjs'), 'start'], { cwd: at('bot') });
-  await expect.poll(bot.out, { timeout: 60_000 }).toContain(READY_LINES.connected);
+  await expect.poll(bot.out).toContain(READY_LINES.connected);
 
   rmSync(at('program'), { recursive: true });
   expect(pages).toBe(0);
   slack.user('U000ALICE').says('/pve alert test severity:critical cluster:home', { channel: 'C000OPS' });
-  await expect.poll(() => pages, { timeout: 30_000 }).toBeGreaterThan(0);
+  await expect.poll(() => pages).toBeGreaterThan(0);
 });

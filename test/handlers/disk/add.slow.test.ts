@@ -38,6 +38,8 @@ describe.each(PVE_VERSIONS)('on Proxmox VE %s', (pve) => {
 test('a stopped container outside ZFS gets no disk until it runs, and its path can be checked', async () => {
   const world = await openWithStorages('9.2', { ssh: true });
   const container = world.guest(120)!;
+  const root = world.simulator.world.volumes.find(({ volid }) => String(container.config['rootfs']).startsWith(volid))!;
+  Object.assign(root, { volid: 'fast:vm-120-disk-0', storage: 'fast' });
   Object.assign(container.config, { rootfs: 'fast:vm-120-disk-0,size=8G' });
   container.running = false;
   await world.oscar.says('disk add 120 10G /srv/new');

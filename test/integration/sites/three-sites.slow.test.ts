@@ -159,8 +159,10 @@ test('one node with LVM-thin and DHCP', async () => {
     await site.alice.says(command);
     await site.alice.reads(answer);
   }
-  // How much swap a container has, and which commands are off, is no advice.
-  const heard = [site.initSaid, ...site.alice.sees()].join('\n').replace(/^(Size: |OFF +commands: ).*/gm, '');
+  // How much swap a container has, which commands are off and which rules are skipped is no advice.
+  const heard = [site.initSaid, ...site.alice.sees()]
+    .join('\n')
+    .replace(/^(Size: |OFF +commands: |This site has not chosen the rules ).*/gm, '');
   expect(heard.match(/.*(drain|quorum|replica|\bHA\b|swap).*/gi)).toBeNull();
 });
 
