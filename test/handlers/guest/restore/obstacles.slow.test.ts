@@ -88,6 +88,7 @@ test('one refusal names both protection and HA, and nothing else is in the way a
   await agree(world, 'ct unprotect');
   await world.alice.says('ha set vmid:103 state:stopped');
   await agree(world, 'ha set');
+  await expect.poll(() => world.guest(103)!.running).toBe(false);
   await overwrite(world, 103);
 });
 

@@ -79,7 +79,8 @@ test('one order holds on every card until the changes are safe, and what is left
   await runWithAlerts(world, 140);
   expect(await answerTo('alert list')).toContain('HA failback of 103 nutrition is OFF');
   simulator.world.state.ha.resources.get('ct:103')!.failback = 1;
-  await runWithAlerts(world, 90);
+  // Whether a guest would come back is judged within five minutes of a change by hand.
+  await runWithAlerts(world, 300, 30);
   expect(await answerTo('alert list')).not.toContain('ovh2');
   await world.alice.reads('Resolved: ovh2 is back after its failover');
 });
