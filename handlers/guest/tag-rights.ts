@@ -75,8 +75,8 @@ export async function chooseNewGuestTags(
   const ofOthers = await findTagObstacle(others, created, context);
   if (ofOthers) refuse(ofOthers, 'an admin takes it out of house.ct.tags in the config');
   const [policy] = context.policiesReading?.({ tags }, { tags: others }) ?? [];
-  if (ownTagNamedIn || policy) {
-    const user = policy ? `The site policy ${policy} reads` : `The setting ${ownTagNamedIn} names`;
+  const user = policy ? `The site policy ${policy} reads` : ownTagNamedIn && `The setting ${ownTagNamedIn} names`;
+  if (user) {
     const why = `${obstacle.why}. ${user} the tag ${OWN_TAG}, so it is not left out`;
     refuse({ ...obstacle, why }, 'to do without it, an admin writes house.ct.tags without it in the config');
   }

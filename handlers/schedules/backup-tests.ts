@@ -177,7 +177,8 @@ function findBackupToTest(
 }
 
 function describeNoBackup({ silent, unread }: BackupInventory): string {
-  if (unread.length > 0) return `No backup was found, but not all storages could be read (${unread[0]})`;
+  const [firstUnread] = unread;
+  if (firstUnread) return `No backup was found, but not all storages could be read (${firstUnread})`;
   return silent.length > 0 ? `No backup was found, but ${nameStorages(silent)} is unreachable` : 'No backup was found';
 }
 

@@ -51,7 +51,7 @@ export async function whyClosingFailed(id: string, since: number, context: Sched
 }
 
 export const offerToClose = (name: string, person: string, vmids: readonly number[]): CommandOffer => ({
-  label: `Close ${name} in ${vmids.length === 1 ? vmids[0] : `${vmids.length} guests`}`,
+  label: `Close ${name} in ${vmids.length === 1 ? vmids.join() : `${vmids.length} guests`}`,
   command: 'ssh revoke',
   options: { person, vmid: vmids.join(','), account: 'keep' },
 });

@@ -116,7 +116,7 @@ async function postAccounts(accounts: readonly OpenAccount[], context: ScheduleC
       return `${guestLabel(guest)}: ${grant.user} (${nameOf(grant.person)}), ${holds}`;
     });
     await context.postNotice({
-      key: `access-ended/earlier/${context.cluster}/${shown[0]?.guest.vmid}/${shown[0]?.grant.user}`,
+      key: ['access-ended/earlier', context.cluster, shown[0]?.guest.vmid, shown[0]?.grant.user].join('/'),
       card: {
         title: `Accounts still OPEN: ${countOf(shown.length, 'ended SSH grant')} on cluster ${context.cluster}`,
         tone: 'warning',

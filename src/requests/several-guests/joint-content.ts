@@ -48,7 +48,7 @@ export function joinContents(
   // Where the guests only stand on different nodes, their titles would be a second list that decides nothing.
   const differOnlyInNode = ownTitles.every(
     ({ guest, says }) =>
-      fillSlots({ guest, says }, { guest: `${members.length} guests` }) === `${joint.title} on ${guest.node}`,
+      fillSlots({ guest, says }, { guest: `${members.length} guests` }) === `${joint.title} on ${guest.node ?? ''}`,
   );
   if (isLong) order = [areNamesLong ? numberGuests(guests) : names, ...(differOnlyInNode ? [] : titles)];
   const goesOn = triesEveryGuest(joint) || isJointRecovery({ plan: joint });
