@@ -79,7 +79,7 @@ async function measure(clusters: number): Promise<Cost> {
             name,
             observe: (endpoint: string) => look(name, endpoint),
             observeAllNodes: async (endpoint: string) => [await look(name, endpoint)],
-            balancedAddresses: async () => [],
+            balancedAddresses: async () => new Map(),
           } as Partial<ClusterConnection> as ClusterConnection,
         ] as const,
     );

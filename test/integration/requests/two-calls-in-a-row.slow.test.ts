@@ -44,7 +44,7 @@ const heldOf = (round: readonly string[]) =>
 const on = (node: string, ...verbs: string[]) => verbs.map((verb) => `${node} ${verb}`);
 const restore = (from: string, path = FILE) => `file restore 103 ${path} from:${from}`;
 /** Should the file be gone, the check for access files needs /etc/passwd and the folder of sshd's settings first. */
-const LIST = on('ovh2', 'hello', 'file.versions', 'file.show', 'file.show');
+const LIST = on('ovh2', 'file.versions', 'file.show', 'file.show');
 const { replica, server, snapshot, vzdump } = FILE_SOURCES;
 
 test.for<[line: string, first: string[], second: string[]]>([
@@ -80,9 +80,9 @@ test.for<[line: string, first: string[], second: string[]]>([
   [restore('latest'), [...LIST, ...on('ovh3', 'hello', 'file.versions')], on('ovh2', 'file.restore')],
   [restore(snapshot, '/etc/nginx'), LIST, on('ovh2', 'file.stat', 'file.restore')],
   [`${restore(snapshot)} overwrite:yes`, LIST, on('ovh2', 'file.restore', 'file.stat', 'file.show', 'file.show')],
-  [restore(replica), [...LIST, ...on('ovh3', 'hello', 'file.versions', 'file.pack')], on('ovh2', 'file.unpack')],
-  [`${restore(server)} overwrite:no`, on('ovh2', 'hello', 'file.versions'), on('ovh2', 'file.unpack')],
-  [restore(vzdump), on('ovh2', 'hello', 'file.versions', 'file.versions'), on('ovh2', 'file.restore')],
+  [restore(replica), [...LIST, ...on('ovh3', 'file.versions', 'file.pack')], on('ovh2', 'file.unpack')],
+  [`${restore(server)} overwrite:no`, on('ovh2', 'file.versions'), on('ovh2', 'file.unpack')],
+  [restore(vzdump), on('ovh2', 'file.versions', 'file.versions'), on('ovh2', 'file.restore')],
 ])('%s needs no third round of calls', async ([line, ...rounds]) => {
   releaseAll();
   // The bot forgets which programs the nodes have.

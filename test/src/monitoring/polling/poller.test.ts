@@ -40,7 +40,7 @@ async function runs(
         {
           name: 'off',
           observeAllNodes: async () => [],
-          balancedAddresses: async () => [],
+          balancedAddresses: async () => new Map(),
           async observe(endpoint: string, { not }: { not?: readonly string[] } = {}) {
             if (endpoint === '/cluster/status') {
               if (under > 0) overlaps.push(endpoint);

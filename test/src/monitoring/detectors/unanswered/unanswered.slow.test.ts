@@ -118,7 +118,11 @@ function monitor({ ignore = [] as string[], watch = {} } = {}) {
   };
   const observeAllNodes = async (endpoint: string) => (endpoint.endsWith('/qdevice') ? [await observe(endpoint)] : []);
   const start = () =>
-    new ClusterPoller('off', { observe, observeAllNodes, balancedAddresses: async () => [] } as never, parts as never);
+    new ClusterPoller(
+      'off',
+      { observe, observeAllNodes, balancedAddresses: async () => new Map() } as never,
+      parts as never,
+    );
   const site = {
     poller: start(),
     asked: [] as string[],
