@@ -17,6 +17,7 @@ const claims = table.split('\n').flatMap((row) => {
 
 const OTHER_ARGS: Record<string, object> = {
   'ct.keys.set': { user: 'root', lines: [`${key()} ${MARKER}`], foreign: undefined },
+  'ct.user.ensure': { lock: undefined, newHome: undefined },
   'unit.log': { lines: 20 },
   'ct.ports': { wanted: undefined },
   'backup.schedule': { was: '02:30' },
