@@ -8,6 +8,7 @@ import type { SurvivalCheck, SurvivalVerdict } from '../../core/ha/survival-chec
 import { cardText } from '../../core/text/card-text.ts';
 import { guestPart } from '../../core/text/parts.ts';
 import { defineCondition } from '../detection/condition.ts';
+import { isGuestOutOfSight } from '../detection/rights/sight.ts';
 import type { OpenTroubles, Trouble } from '../detection/tracking.ts';
 
 /** Posts the guests that HA may take to a node where they do not start. src/core/ha/survival.ts judges them. */
@@ -51,7 +52,9 @@ export const survivalDetector = defineCondition<Memory, Told>({
     }
     const isFirst = memory.check === undefined;
     const verdicts = takeVerdicts(memory, data as SurvivalAnswer, at);
-    const isUndecided = (vmid: number) => verdicts[vmid]?.isUndecided || verdicts[vmid]?.outcome.state === 'unknown';
+    // Proxmox leaves a guest that the token may no longer see out of its lists, as if it had left HA.
+    const isUndecided = (vmid: number) =>
+      isGuestOutOfSight(world, vmid) || verdicts[vmid]?.isUndecided || verdicts[vmid]?.outcome.state === 'unknown';
     return {
       troubles: Object.values(verdicts).flatMap((verdict) => troubleOf(verdict, isFirst, open)),
       isUnknown: (key) => open[key]?.told !== undefined && isUndecided(open[key].told.vmid),

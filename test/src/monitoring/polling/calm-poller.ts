@@ -29,7 +29,7 @@ export function watching(nodes: number, instead: Record<string, unknown> = {}) {
   };
   const poller = new ClusterPoller(
     'off',
-    { observe, observeAllNodes: async () => [] } as never,
+    { observe, observeAllNodes: async () => [], balancedAddresses: async () => new Map() } as never,
     {
       config: configSchema.parse({
         clusters: { off: { urls: ['https://127.0.0.1:1'], token: 'a@pve!b=c' } },
