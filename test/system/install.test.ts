@@ -101,7 +101,7 @@ describe('a production install', () => {
     const tools = ['vitest', 'typescript', '@biomejs/biome', 'playwright-core', 'fast-check', 'rolldown'];
     expect(tools.filter((name) => !(name in manifest.devDependencies) || installed(name))).toEqual([]);
     expect(Object.keys(manifest.optionalDependencies).filter(installed)).toEqual([]);
-    expect(readdirSync(app).sort()).toEqual(['LICENSE', 'bin', 'dist', 'node_modules', 'package.json', 'src']);
+    expect(readdirSync(app).sort()).toEqual(['LICENSE', 'bin', 'dist', 'node_modules', 'package.json']);
   });
 
   test('has a licence file or a notice for each library', () => {
@@ -148,12 +148,6 @@ describe('a production install', () => {
     expect(out()).toContain('bascule.yaml does not exist');
     expect(out()).toContain('--config');
     expect(out()).not.toMatch(/\bat .*\.[jt]s:\d+/);
-  });
-
-  test('takes the commands that people typed into earlier images', async () => {
-    const { out, ended } = run(['node', 'src/main.ts', 'config', 'schema'], { cwd: app });
-    expect(await ended, out()).toBe(0);
-    expect(JSON.parse(out())).toHaveProperty('properties.clusters');
   });
 
   test('prints the Slack manifest and checks the policies while there is no token yet, as the manual has it', async () => {

@@ -47,3 +47,17 @@
   what: adds SSH * ct.user.ensure lock=true *
   reason: An account that was kept stayed open to every key that its holder had added. The lock stops nothing that runs.
   changelog: "`account:keep` locks too"
+
+- part: commands
+  releases: 0.13.0
+  id: "* recover *"
+  what: adds undo PUT /cluster/replication/* disable=0
+  reason: The undo runs only if the guest is back on its node and has never run elsewhere, so the job overwrites nothing.
+  changelog: A recovery that is given up enables replication again
+
+- part: commands
+  releases: 0.13.0
+  id: "watching: file show vmid:105 *"
+  what: "* denies the viewer (allowed, now denied)"
+  reason: Without SSH the modes of the folders above the file are unknown, and one of them may keep it from everybody.
+  changelog: takes the second click

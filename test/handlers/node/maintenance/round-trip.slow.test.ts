@@ -17,7 +17,7 @@ test.each([
   async (line, title, result) => {
     const world = await openTwoNodes();
     const before = places(world);
-    expect(await approve(world, line, title)).toContain('Without ovh1 the cluster has no quorum');
+    expect(await approve(world, line, title)).toMatch(/Without ovh1 (or ovh2 )?the cluster has no quorum/);
     await world.oscar.reads(result, 'The guests in the plan were moved back');
     expect(world.writes().filter((call) => call.endsWith('/migrate'))).toHaveLength(4);
     expect(places(world)).toEqual(before);

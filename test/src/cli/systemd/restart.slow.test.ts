@@ -28,9 +28,9 @@ anyTest(
     vi.stubEnv('BASCULE_ROOT', folder).stubEnv('PATH', folder);
     onTestFinished(() => void vi.unstubAllEnvs());
     put('systemctl', '#!/bin/sh\necho ActiveState=active\n', 0o700);
-    put('journalctl', '#!/bin/sh\necho bascule is ready\n', 0o700);
+    put('journalctl', `#!/bin/sh\necho '{"basculeVersion":"0.13.0","msg":"bascule is ready"}'\n`, 0o700);
     const restart = restartService();
-    await expect(restart).rejects.toThrow(/NOT with this program.*0\.4\.0 or older/s);
+    await expect(restart).rejects.toThrow(/NOT with this program.*0\.13\.0/s);
     await expect(restart).rejects.toHaveProperty('failure.next', expect.stringContaining('has the line ExecStart='));
   },
 );
