@@ -58,6 +58,6 @@
 - part: commands
   releases: 0.13.0
   id: "watching: file show vmid:105 *"
-  what: "* denies the viewer (allowed, now denied)"
+  what: "* denies the viewer"
   reason: Without SSH the modes of the folders above the file are unknown, and one of them may keep it from everybody.
   changelog: takes the second click
