@@ -55,3 +55,5 @@
 0.12.0: [doubtful-safety-backup, named-backup-gone, replica-gone, zfs-snapshots-lost]
 
 0.13.0: [unfinished-dpkg]
+
+0.14.0: [several-snapshots]

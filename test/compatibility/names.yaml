@@ -30,6 +30,9 @@ terminal:
   - config schema
   - init --ct-range 100-199
   - init --ssh-longest never
+  - init --changes --backup-tests --lead
+  - node update --config b.yaml --cluster off
+  - upgrade --config b.yaml --login admin --via jump@gate --last
 npm run: [start, bascule, simulator]
 
 # Cedar: the group of each action, and what it is asked about where that is not anything.
@@ -69,6 +72,7 @@ actions:
   file.show: read
   file.undo: routine
   file.versions: read
+  guest.console: read
   guest.see: read on Guest
   help: read
   node.list: read
@@ -140,7 +144,11 @@ entities:
   Request: { id: String, requester: String, cluster: String, command: String, action: String, risk: String, person: String }
 
 # Also under `automations:` in the config.
-schedules: [access-reconcile, key-drift, queued-grants, snapshots]
+schedules: [
+  access-reconcile, key-drift, queued-grants, snapshots,
+  access-after-start, access-departed, access-ended, backup-tests, ceph-noout, recovery-plan, replication-missing,
+  rules-new, rules-weekly, unfinished-receives
+  ]
 
 # In `alerts:` and `alert silence kind:`.
 kinds: [
