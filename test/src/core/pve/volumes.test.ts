@@ -5,6 +5,7 @@ test.each([
   ['scsi0', 'local-lvm:vm-100-disk-0', true],
   ['efidisk0', 'local-lvm:vm-100-disk-1', true],
   ['mp0', '/srv/photos', true],
+  ['mp0', '/srv/cloudinit', true],
   ['scsi1', 'nas-cloudinit:100/vm-100-disk-0.qcow2', true],
   ['unused0', 'local-lvm:vm-100-disk-2', false],
   ['ide2', 'local-lvm:vm-100-cloudinit', false],

@@ -76,6 +76,22 @@ mp4: tank:subvol-101-disk-4,mp=/old
   expect(await says({ 'tank/b': hourly(2, 1), 'tank/c d': hourly(3, 5) })).toBe('copy on ovh3 is 20 h old');
 });
 
+test('only a cloud-init drive needs no copy, and not a disk whose storage or folder has that word in its name', async () => {
+  const { facts } = await nodeOf(
+    { 'tank/subvol-101-disk-0': hourly(1, 4), 'tank/cloudinit': hourly(2, 4), 'tank/vm-102-disk-0': hourly(3, 4) },
+    {
+      '/etc/pve/storage.cfg': 'zfspool: zfs-cloudinit\n\tpool tank\n',
+      '/etc/pve/lxc/101.conf': 'rootfs: zfs-cloudinit:subvol-101-disk-0\nmp0: /tank/cloudinit,mp=/seed\n',
+      '/etc/pve/qemu-server/102.conf': 'ide2: zfs-cloudinit:vm-102-cloudinit\nscsi0: zfs-cloudinit:vm-102-disk-0\n',
+      '/proc/self/mountinfo': mounted('/tank/cloudinit', 'zfs', 'tank/cloudinit'),
+    },
+  );
+  expect(facts.guests).toMatchObject([
+    { vmid: 101, disks: [{ key: 'mp0' }, { key: 'rootfs' }] },
+    { vmid: 102, disks: [{ key: 'scsi0' }] },
+  ]);
+});
+
 test('the replicas of Proxmox are left out, and so is all of a guest that the node does not allow', async () => {
   const replicated: Snapshots = [...hourly(1, 4), ['__replicate_103-0_1798224000__', 5, T0]];
   const answer = await nodeOf(

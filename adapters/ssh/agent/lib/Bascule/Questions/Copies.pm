@@ -76,7 +76,9 @@ sub copies_disk {
     my ($key, $value, $storages, $mounts) = @_;
     my %said = %{ disk_settings($value) };
     my $source = $said{volume};
-    return if ($said{media} // '') eq 'cdrom' || ($said{shared} // '0') ne '0' || $source =~ /cloudinit/x;
+    # Only the volume's own name marks a cloud-init drive, since a storage or a folder may have that word in its name.
+    my $is_cloud_init = $source =~ m{[:/]vm-[0-9]+-cloudinit(?:[.]\w+)?\z}x;
+    return if $is_cloud_init || ($said{media} // '') eq 'cdrom' || ($said{shared} // '0') ne '0';
     my %disk = (key => $key, source => one_line($source));
     if ($source =~ m{\A/}x) {
         my $bound = copies_bind_source($source, $mounts) or return;
