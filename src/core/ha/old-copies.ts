@@ -29,6 +29,17 @@ const STATE_WAIT_MS = 5000;
 export const otherNodeOfJob = ({ source, target }: ReplicationJob, { node }: Pick<Guest, 'node'>): string =>
   target === node ? (source ?? target) : target;
 
+type UnjudgedCopy = Omit<OldCopy, 'judged'>;
+
+/** The node whose disks are asked about, and what is known of the cluster. */
+interface Search {
+  readonly reader: ClusterReader;
+  readonly ha: HaView | undefined;
+  readonly node: string;
+  readonly online: ReadonlySet<string>;
+  readonly named: readonly number[];
+}
+
 /** Lists the replicated guests that may have disks on the node, and in any case those of `named`. */
 export async function readOldCopies(
   reader: ClusterReader,
@@ -40,35 +51,66 @@ export async function readOldCopies(
   const online = new Set(nodes.filter(({ online }) => online).map(({ name }) => name));
   const jobsOf = Map.groupBy(allJobs, ({ guest }) => guest);
   const concerned = guests.filter(({ vmid }) => jobsOf.has(vmid) || named.includes(vmid));
+  const search = { reader, ha, node, online, named };
+  const copies = await Promise.all(concerned.map((guest) => findCopy(guest, jobsOf.get(guest.vmid) ?? [], search)));
+  const found = copies.filter((copy) => copy !== undefined).sort((a, b) => a.guest.vmid - b.guest.vmid);
+
   const nodeIs = online.has(node) ? 'joined' : 'away';
-  const copies = concerned.map(async (guest): Promise<Omit<OldCopy, 'judged'> | []> => {
-    const own = jobsOf.get(guest.vmid) ?? [];
-    if (guest.node === node) return beforeFailover(guest, own, online.has(node) ? [] : futureHosts(guest, own, ha));
-    const jobs = own.filter((job) => otherNodeOfJob(job, guest) === node);
-    // No job points to the old node of a guest that HA first put on a third one.
-    const isDrawnBack = ha !== undefined && haMovesBecause(haMoveTo(ha, guest.vmid, node), 'failback');
-    if (jobs.length === 0 && !isDrawnBack && !named.includes(guest.vmid)) return [];
-    const states = online.has(guest.node) ? await readStates(reader, guest.node) : undefined;
-    const stateOf = (job: ReplicationJob) => states?.find(({ id }) => id === job.id);
-    const isMoving = haIsMoving(haServiceFor(guest, ha?.services ?? []));
-    const byRuns = judgeRuns(jobs.map(stateOf), isMoving, online.has(node));
-    const seemsKept = byRuns === 'untouched' && jobs.some(({ disabled }) => disabled);
-    const seen =
-      seemsKept && online.has(node)
-        ? ((await within(STATE_WAIT_MS, lookAtDisks(guest, node, reader))) ?? 'unlisted')
-        : byRuns;
-    const mayHaveLostChanges =
-      seen !== 'gone' && (jobs.length > 0 ? jobs : own).every((job) => !stateOf(job)?.lastSync);
-    const isRunWaiting =
-      !online.has(node) && mayHaveLostChanges && jobs.some((job) => job.disabled && stateOf(job)?.running);
-    const isHostAway = !online.has(guest.node);
-    return { guest, node, hosts: [guest.node], isHostAway, jobs, isRunWaiting, seen, mayHaveLostChanges };
-  });
-  const found = (await Promise.all(copies)).flat().sort((a, b) => a.guest.vmid - b.guest.vmid);
   const known = { isAway: (name: string) => !online.has(name), isReplicated: (vmid: number) => jobsOf.has(vmid) };
   const awaited = ha && nodeIs === 'away' ? findAwaitedNodes(ha, node, known) : undefined;
   const place = { node, nodeIs, ...(awaited && { awaited }) } as const;
   return found.map((copy) => ({ ...copy, judged: judgeCopy({ vmid: copy.guest.vmid, ...place }, copy, ha) }));
+}
+
+/** `own` are all jobs of the guest. Resolves undefined if nothing ties it to the node. */
+async function findCopy(
+  guest: Guest,
+  own: readonly ReplicationJob[],
+  search: Search,
+): Promise<UnjudgedCopy | undefined> {
+  const { ha, node, online, named } = search;
+  if (guest.node === node) return beforeFailover(guest, own, online.has(node) ? [] : futureHosts(guest, own, ha));
+  const jobs = own.filter((job) => otherNodeOfJob(job, guest) === node);
+  // No job points to the old node of a guest that HA first put on a third one.
+  const isDrawnBack = ha !== undefined && haMovesBecause(haMoveTo(ha, guest.vmid, node), 'failback');
+  if (jobs.length === 0 && !isDrawnBack && !named.includes(guest.vmid)) return undefined;
+  return afterFailover(guest, jobs, own, search);
+}
+
+/** The guest is on another node now. `jobs` are those of its `own` that would write to its old disks. */
+async function afterFailover(
+  guest: Guest,
+  jobs: readonly ReplicationJob[],
+  own: readonly ReplicationJob[],
+  search: Search,
+): Promise<UnjudgedCopy> {
+  const { reader, node, online } = search;
+  const isHostAway = !online.has(guest.node);
+  const states = isHostAway ? undefined : await readStates(reader, guest.node);
+  const stateOf = (job: ReplicationJob) => states?.find(({ id }) => id === job.id);
+  const seen = await judgeDisks(guest, jobs, jobs.map(stateOf), search);
+
+  // A job that has turned round has no last sync until it has run from the new node.
+  const telling = jobs.length > 0 ? jobs : own;
+  const mayHaveLostChanges = seen !== 'gone' && telling.every((job) => !stateOf(job)?.lastSync);
+  // Disabling a job does not end a run that has begun, which goes on when the node returns.
+  const hasBegunRun = jobs.some((job) => job.disabled && stateOf(job)?.running);
+  const isRunWaiting = !online.has(node) && mayHaveLostChanges && hasBegunRun;
+  return { guest, node, hosts: [guest.node], isHostAway, jobs, isRunWaiting, seen, mayHaveLostChanges };
+}
+
+/** The jobs' runs tell what became of the disks. Only disks that a disabled job seems to have kept are looked at. */
+async function judgeDisks(
+  guest: Guest,
+  jobs: readonly ReplicationJob[],
+  states: readonly (ReplicationState | undefined)[],
+  { reader, ha, node, online }: Search,
+): Promise<OldCopy['seen']> {
+  const isMoving = haIsMoving(haServiceFor(guest, ha?.services ?? []));
+  const byRuns = judgeRuns(states, isMoving, online.has(node));
+  const seemsKept = byRuns === 'untouched' && jobs.some(({ disabled }) => disabled);
+  if (!seemsKept || !online.has(node)) return byRuns;
+  return (await within(STATE_WAIT_MS, lookAtDisks(guest, node, reader))) ?? 'unlisted';
 }
 
 async function lookAtDisks(guest: Guest, node: string, reader: ClusterReader): Promise<OldCopy['seen']> {
@@ -125,11 +167,7 @@ function futureHosts({ vmid }: Guest, jobs: readonly ReplicationJob[], ha: HaVie
   return stays ? [] : jobs.map(({ target }) => target);
 }
 
-function beforeFailover(
-  guest: Guest,
-  own: readonly ReplicationJob[],
-  hosts: readonly string[],
-): Omit<OldCopy, 'judged'> {
+function beforeFailover(guest: Guest, own: readonly ReplicationJob[], hosts: readonly string[]): UnjudgedCopy {
   const jobs = own.filter(({ target }) => hosts.includes(target));
   const leaves = hosts.length > 0;
   return { guest, node: guest.node, hosts, jobs, seen: leaves ? 'untouched' : 'in-use', mayHaveLostChanges: leaves };
