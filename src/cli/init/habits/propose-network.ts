@@ -81,14 +81,16 @@ function addressHabitOf(guest: GuestDetail, family: IpFamily): string {
 }
 
 function proposeAddressOf(family: IpFamily, neighbours: readonly GuestDetail[]): HabitProposal | undefined {
-  const habits = neighbours.map((guest) => addressHabitOf(guest, family));
-  const fixed = neighbours.flatMap((guest) => parseIpInNetwork(addressOf(guest, family) ?? '') ?? []);
-  const ranked = rankByCount(habits);
-  // An address that ends in the vmid may be chance, unless most fixed addresses do.
-  const usual = ranked.find(({ value, count }) => !value.includes('{vmid}') || count * 2 > fixed.length);
   if (neighbours.length === 0) return undefined;
-  if (usual && usual.value !== 'fixed' && (usual.value.includes('{vmid}') || usual.count >= fixed.length))
-    return { value: usual.value, evidence: `${shareOfGuests(usual.count, neighbours)} there` };
+  const ranked = rankByCount(neighbours.map((guest) => addressHabitOf(guest, family)));
+  const fixed = neighbours.flatMap((guest) => parseIpInNetwork(addressOf(guest, family) ?? '') ?? []);
+  const isPattern = (habit: string) => habit.includes('{vmid}');
+  // An address that ends in the vmid may be chance, unless most fixed addresses do.
+  const usual = ranked.find(({ value, count }) => !isPattern(value) || count * 2 > fixed.length);
+  if (usual && usual.value !== 'fixed') {
+    const isRule = isPattern(usual.value) || usual.count >= fixed.length;
+    if (isRule) return { value: usual.value, evidence: `${shareOfGuests(usual.count, neighbours)} there` };
+  }
   // The gaps between these addresses may belong to printers or to a DHCP server: only a person knows a free range.
   const served = ranked.find(({ value }) => value === 'dhcp' || value === 'auto');
   if (served)
@@ -154,41 +156,63 @@ function isAddressIn(network: IpInNetwork, text: string | undefined): boolean {
   return address !== undefined && networkHolds(network, address);
 }
 
+/** The network in which a gateway is looked for, with the guests that have an address in it. */
+interface GuestNetwork {
+  readonly family: IpFamily;
+  readonly network: IpInNetwork;
+  readonly guests: readonly GuestDetail[];
+  /** The chosen bridge as each node has it, by the node's name. */
+  readonly bridges: ReadonlyMap<string, SurveyedNode['bridges'][number] | undefined>;
+}
+
+const gatewayOf = (guest: GuestDetail, family: IpFamily): string =>
+  mainCardOf(guest)?.[family === 4 ? 'gateway' : 'gateway6'] ?? 'none';
+
 function proposeGatewayOf(family: IpFamily, site: SiteSurvey, settled: SettledHabits): HabitProposal | undefined {
   const network = networkOfRule(addressRuleOf(family === 4 ? settled.address : settled.address6, family));
   if (!network) return undefined;
   const guests = neighboursIn(site, settled).filter((guest) => isAddressIn(network, addressOf(guest, family)));
-  const gatewayOf = (guest: GuestDetail) => mainCardOf(guest)?.[family === 4 ? 'gateway' : 'gateway6'] ?? 'none';
-  const bridgeOf = ({ bridges }: SurveyedNode) => bridges.find(({ name }) => name === settled.bridge);
-  const [usual, other] = rankByCount(guests.map(gatewayOf));
-  if (!usual) {
-    const routers = site.nodes.map((node) => bridgeOf(node)?.gateways.find((ip) => isAddressIn(network, ip)));
-    const [router] = rankByCount(routers);
-    if (router) return { value: router.value, evidence: 'the gateway of the nodes' };
-    return { evidence: `nothing in ${formatIpNetwork(network)} to go by` };
-  }
-  // Where each node routes for its own guests, a node without guests will do so too.
-  const ownAddresses = new Map(
-    site.nodes.map((node) => [node.name, bridgeOf(node)?.cidrs.map((cidr) => cidr.replace(/\/.*/, '')) ?? []]),
+  const bridges = new Map(
+    site.nodes.map((node) => [node.name, node.bridges.find(({ name }) => name === settled.bridge)]),
   );
-  const viaOwnNode = guests.filter((guest) => ownAddresses.get(guest.node)?.includes(gatewayOf(guest)));
-  if (viaOwnNode.length * 2 > guests.length && other) {
-    const byNode = [...ownAddresses].map(
-      ([node, ips]) => [node, ips.find((ip) => parseIpAddress(ip)?.family === family)] as const,
-    );
-    return { value: formatByNode(byNode), evidence: `their own node in ${shareOfGuests(viaOwnNode.length, guests)}` };
-  }
+  const found = { family, network, guests, bridges };
+  const [usual, other] = rankByCount(guests.map((guest) => gatewayOf(guest, family)));
+  if (!usual) return proposeGatewayOfNodes(found);
+  const byNode = other && (proposeOwnNode(found) ?? proposeGatewayPerNode(found));
+  return byNode ?? { value: usual.value, evidence: `${shareOfGuests(usual.count, guests)} there` };
+}
+
+/** Without a guest to go by, the nodes' own router is the best guess. */
+function proposeGatewayOfNodes({ network, bridges }: GuestNetwork): HabitProposal {
+  const routers = [...bridges.values()].map((bridge) => bridge?.gateways.find((ip) => isAddressIn(network, ip)));
+  const [router] = rankByCount(routers);
+  if (router) return { value: router.value, evidence: 'the gateway of the nodes' };
+  return { evidence: `nothing in ${formatIpNetwork(network)} to go by` };
+}
+
+/** Where each node routes for its own guests, a node without guests will do so too. */
+function proposeOwnNode({ family, guests, bridges }: GuestNetwork): HabitProposal | undefined {
+  const addressesOf = (node: string) => bridges.get(node)?.cidrs.map((cidr) => cidr.replace(/\/.*/, '')) ?? [];
+  const viaOwnNode = guests.filter((guest) => addressesOf(guest.node).includes(gatewayOf(guest, family)));
+  if (viaOwnNode.length * 2 <= guests.length) return undefined;
+  const byNode = [...bridges.keys()].map(
+    (node) => [node, addressesOf(node).find((ip) => parseIpAddress(ip)?.family === family)] as const,
+  );
+  return { value: formatByNode(byNode), evidence: `their own node in ${shareOfGuests(viaOwnNode.length, guests)}` };
+}
+
+/** This applies if all guests of a node share a gateway, and no two nodes have the same. */
+function proposeGatewayPerNode({ family, guests }: GuestNetwork): HabitProposal | undefined {
+  if (guests.some((guest) => gatewayOf(guest, family) === 'none')) return undefined;
   const perNode = [...Map.groupBy(guests, ({ node }) => node)].map(([node, own]) => ({
     node,
-    used: rankByCount(own.map(gatewayOf)),
+    used: rankByCount(own.map((guest) => gatewayOf(guest, family))),
   }));
   const agreesOnEachNode = perNode.every(({ used }) => used.length === 1);
   const isEachDifferent = new Set(perNode.map(({ used }) => used[0]?.value)).size === perNode.length;
-  if (other && agreesOnEachNode && isEachDifferent && !guests.map(gatewayOf).includes('none')) {
-    const value = formatByNode(perNode.map(({ node, used }) => [node, used[0]?.value] as const));
-    return { value, evidence: `by node, in ${shareOfGuests(guests.length, guests)}` };
-  }
-  return { value: usual.value, evidence: `${shareOfGuests(usual.count, guests)} there` };
+  if (!agreesOnEachNode || !isEachDifferent) return undefined;
+  const value = formatByNode(perNode.map(({ node, used }) => [node, used[0]?.value] as const));
+  return { value, evidence: `by node, in ${shareOfGuests(guests.length, guests)}` };
 }
 
 const formatByNode = (gateways: readonly (readonly [string, string | undefined])[]): string =>
