@@ -12,7 +12,10 @@ import { nodeOfAlertKey } from '../kinds.ts';
 
 type WithNews = Pick<Incident, 'news'>;
 
-/** Its `startedAt` lies within the outage that it is about, and is the same in all notes about that outage. */
+/**
+ * Monitoring sends such a note when the state of the disks on a failed node changes. All notes about one outage have
+ * the same `startedAt`, a time within that outage, by which they find its alert.
+ */
 export const isNoteOnCopies = ({ phase, facts }: News): boolean => phase === 'note' && facts?.oldCopies !== undefined;
 
 /** Whoever leaves a guest where it is for so long wants it there. */

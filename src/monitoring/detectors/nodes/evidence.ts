@@ -16,6 +16,12 @@ const MAX_POLL_GAP = 25;
 const ANSWER_VALID_FOR = MINUTE;
 /** In a longer gap in monitoring, a node may have booted, run its guests and failed again. */
 const LONG_GAP = 3 * MINUTE;
+/** The clocks of a node and the bot may seem to differ by this much through rounding and delays alone. */
+const CLOCK_JITTER = 2;
+/** The member list may still call a node online this long after its LRM last wrote, although it has died since. */
+const MEMBER_LIST_LAG = 15;
+/** A sign of life up to this long after a node reported its loss of quorum may stem from before that loss. */
+const CUT_OFF_LAG = 5;
 
 export function ensureNodeMemory(memory: HaMemory, name: string): NodeMemory {
   memory.nodes[name] ??= {};
@@ -27,26 +33,37 @@ export function memberMemory(memory: HaMemory, name: string): NodeMemory | undef
   return memory.hasMemberList ? memory.nodes[name] : ensureNodeMemory(memory, name);
 }
 
-/** A new timestamp of its LRM shows that the node was alive then. */
-export function seeLrm(memory: HaMemory, { node: name, mode, state, masked, timestamp }: LrmRow, at: number): void {
-  const node = memberMemory(memory, name);
+/** Reads the row of a node's LRM, the HA service that writes a timestamp and its mode every few seconds. */
+export function seeLrm(memory: HaMemory, lrm: LrmRow, at: number): void {
+  const node = memberMemory(memory, lrm.node);
   if (!node) return;
-  if (timestamp !== undefined && isNewStamp(timestamp, node.stamp)) {
-    // Only a long jump is a return: the last timestamp before its death may reach a slow client late, too.
-    const isBackFromSilence = node.stamp !== undefined && Math.abs(timestamp - node.stamp) > SILENT_AFTER;
-    updateSkew(node, timestamp, at);
-    const isAfterItWasMissed = timestamp + (node.skew ?? 0) > (node.open?.noticedAt ?? 0);
-    if (node.open?.kind === 'node-lost' && isBackFromSilence && isAfterItWasMissed) node.open.diedAt ??= node.alive;
-    if (node.open) node.open.lacksLock = state === 'wait_for_agent_lock' || undefined;
-    node.stamp = timestamp;
-    node.alive = timestamp + (node.skew ?? 0);
-    node.movedAt = at;
-    const hasModeEnded = masked && (isBackFromSilence || node.mode === 'maintenance' || node.mode === 'disarm');
-    setMode(node, hasModeEnded ? 'active' : mode, at);
-  } else if (mode !== 'active') {
-    setMode(node, mode, at);
-  }
+  const { timestamp, mode } = lrm;
+  if (timestamp !== undefined && isNewStamp(timestamp, node.stamp)) seeNewStamp(node, lrm, timestamp, at);
+  else if (mode !== 'active') setMode(node, mode, at);
   node.lookedAt = at;
+}
+
+/** A new timestamp shows that the node was alive then. */
+function seeNewStamp(node: NodeMemory, { mode, state, masked }: LrmRow, timestamp: number, at: number): void {
+  // Only a long jump is a return: the last timestamp before its death may reach a slow client late, too.
+  const isBackFromSilence = node.stamp !== undefined && Math.abs(timestamp - node.stamp) > SILENT_AFTER;
+  updateSkew(node, timestamp, at);
+  const aliveAt = timestamp + (node.skew ?? 0);
+
+  const outage = node.open;
+  if (outage) {
+    const hasReturned = outage.kind === 'node-lost' && isBackFromSilence && aliveAt > (outage.noticedAt ?? 0);
+    if (hasReturned) outage.diedAt ??= node.alive;
+    outage.lacksLock = state === 'wait_for_agent_lock' || undefined;
+  }
+  node.stamp = timestamp;
+  node.alive = aliveAt;
+  node.movedAt = at;
+
+  // A masked status still names maintenance and disarm while they last. Any other mode ends with a return.
+  const wouldStillBeNamed = node.mode === 'maintenance' || node.mode === 'disarm';
+  const hasModeEnded = masked && (isBackFromSilence || wouldStillBeNamed);
+  setMode(node, hasModeEnded ? 'active' : mode, at);
 }
 
 /** A timestamp that is much older than the known one is new as well: the node's clock was put back. */
@@ -57,7 +74,7 @@ const isNewStamp = (timestamp: number, known: number | undefined): boolean =>
 function updateSkew(node: NodeMemory, timestamp: number, at: number): void {
   const { skew = 0, lookedAt } = node;
   const age = at - timestamp;
-  const isFromTheFuture = age < skew - 2;
+  const isFromTheFuture = age < skew - CLOCK_JITTER;
   if (isFromTheFuture) node.skew = age;
   if (node.stamp === undefined || lookedAt === undefined) return;
   const pollGap = at - lookedAt;
@@ -135,20 +152,31 @@ export function seeNodeOwnAnswer(
 ) {
   const node = memory.nodes[name];
   if (!node) return;
-  if (quorate === false && node.refusedAt !== undefined && node.open) node.cutSilent = true;
-  if (status > 0) {
-    node.answeredAt = at;
-    delete node.refusedAt;
-  } else {
-    node.refusedAt ??= at;
-    if (node.cutSince !== undefined) node.cutSilent = true;
-  }
-  if (quorate === false) {
-    node.cutSince ??= at;
-    if (!node.cutSilent) node.cutUntil = at;
-    if (node.othersQuorate) node.cut = true;
-  }
+  const wasSilent = node.refusedAt !== undefined;
+  if (status > 0) noteAnswer(node, at);
+  else noteNoConnection(node, at);
+  if (quorate === false) noteNoQuorum(node, wasSilent, at);
   if (quorate === true && !node.open) forgetCutOff(node);
+}
+
+function noteAnswer(node: NodeMemory, at: number): void {
+  node.answeredAt = at;
+  delete node.refusedAt;
+}
+
+/** A node that had lost quorum and now is silent may have been reset by its watchdog. */
+function noteNoConnection(node: NodeMemory, at: number): void {
+  node.refusedAt ??= at;
+  if (node.cutSince !== undefined) node.cutSilent = true;
+}
+
+/** Its guests are known to have run only for as long as it has answered without a break. */
+function noteNoQuorum(node: NodeMemory, wasSilent: boolean, at: number): void {
+  if (wasSilent && node.open) node.cutSilent = true;
+  node.cutSince ??= at;
+  if (!node.cutSilent) node.cutUntil = at;
+  // If the others have no quorum either, the whole cluster has lost it, and this node is not cut off from it.
+  if (node.othersQuorate) node.cut = true;
 }
 
 /** Some node has answered with quorum. A node that has had none until now is cut off, if it goes on saying so. */
@@ -195,9 +223,10 @@ export function weighAbsence(node: NodeMemory, context: HaContext): AbsenceEvide
   const isReportedAway = seenAwayAt > seenAliveAt;
   const silentFor = secondsSinceSignOfLife(node, context);
   const { online, onlineAt, alive = 0, cut, cutSince, refusedAt = 0 } = node;
-  const isOnlineAfterLastStamp = online === true && onlineAt !== undefined && onlineAt > alive + 15;
+  const isOnlineAfterLastStamp = online === true && onlineAt !== undefined && onlineAt > alive + MEMBER_LIST_LAG;
   const isSilent = silentFor > SILENT_AFTER && !isOnlineAfterLastStamp && isGraceOver(context);
-  const isStillCut = cut === true && cutSince !== undefined && seenAliveAt <= cutSince + 5 && !isOnlineAfterLastStamp;
+  const hasNoSignSinceCut = cutSince !== undefined && seenAliveAt <= cutSince + CUT_OFF_LAG;
+  const isStillCut = cut === true && hasNoSignSinceCut && !isOnlineAfterLastStamp;
   const takesNoConnection = refusedAt > seenAliveAt;
   return {
     isAway: isReportedAway || isSilent || isStillCut,
