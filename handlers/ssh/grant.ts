@@ -1,6 +1,6 @@
 import type { CardText, CardTime } from '../../src/core/chat/card.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
-import { fail } from '../../src/core/failure.ts';
+import { throwRefusal } from '../../src/core/failure.ts';
 import { type Plan, parseStamp } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
 import { formatSetTime } from '../../src/core/plans/set-time.ts';
@@ -54,10 +54,10 @@ export const sshGrant = defineCommand({
     jump: optional(yesNoOption('jump', 'Access via the jump host; default: yes')),
   },
   positional: ['person', 'vmid'],
-  refuseOption(name, what) {
+  refuseOption(name) {
     const why = 'A person has the same account name in every guest';
     const next = cardText`to choose it: ${asCode('{root}person add person:… github:… name:…')}. To say who gets access, use person:`;
-    if (['user', 'username', 'account'].includes(name)) fail('conflict', { what, why, next });
+    if (['user', 'username', 'account'].includes(name)) throwRefusal('conflict', { why, next });
   },
   action: 'ssh.grant',
   risk: 'disruptive',

@@ -2,7 +2,7 @@ import { distance } from 'fastest-levenshtein';
 import type { CardText } from '../core/chat/card.ts';
 import { type Command, shownCommandName } from '../core/commands/command.ts';
 import { isGroupKind } from '../core/commands/guest-selection.ts';
-import { fail } from '../core/failure.ts';
+import { fail, refusingAs } from '../core/failure.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
 import { WAS_NOT_RUN } from '../core/text/common-words.ts';
 import { takesGuestList } from './guest-lists.ts';
@@ -45,7 +45,7 @@ export function assertOptionExists(command: Command, name: string, root: string)
   if (Object.hasOwn(command.options, name) || name === CLUSTER_OPTION) return;
   const isSetTime = name === 'at' && 'plan' in command;
   const what = `${shownCommandName(command)} ${WAS_NOT_RUN}: it has no option ${name}:`;
-  command.refuseOption?.(name, what);
+  refusingAs(what, () => command.refuseOption?.(name));
   fail('bad-input', {
     what,
     why: isSetTime ? NO_SET_TIME : '',

@@ -1,5 +1,5 @@
 import type { CardText } from '../../../src/core/chat/card.ts';
-import { fail } from '../../../src/core/failure.ts';
+import { throwRefusal } from '../../../src/core/failure.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 
 /** Where the settings are that the table lacks. `net#` stands for `net0`, `net1` and so on. */
@@ -51,19 +51,19 @@ export const placeOfSetting = (name: string): CardText | undefined =>
   lookUp(NEVER_SET, name) ?? lookUp(IN_PROXMOX, name);
 
 /** Throws if Proxmox has a setting of this name. Its value is never repeated, since that may be a password. */
-export function refuseOtherSetting(name: string, what: string): void {
+export function refuseOtherSetting(name: string): void {
   const instead = lookUp(IN_BASCULE, name);
   // Bad input is answered with a guess, which would know only one of the two meanings of `tag`.
-  if (instead) fail(name === 'tag' ? 'conflict' : 'bad-input', { what, why: '', next: instead });
-  refuseSettingOfProxmox(name, what);
+  if (instead) throwRefusal(name === 'tag' ? 'conflict' : 'bad-input', { why: '', next: instead });
+  refuseSettingOfProxmox(name);
 }
 
-export function refuseSettingOfProxmox(name: string, what: string): void {
+export function refuseSettingOfProxmox(name: string): void {
   const neverSet = lookUp(NEVER_SET, name);
   const place = neverSet ?? lookUp(IN_PROXMOX, name);
   if (!place) return;
   const why = neverSet
     ? 'This setting can give access or reach the node, so it is never changed from chat'
     : 'Bascule does not change this setting';
-  fail('conflict', { what, why, next: cardText`change it in Proxmox: ${place}` });
+  throwRefusal('conflict', { why, next: cardText`change it in Proxmox: ${place}` });
 }

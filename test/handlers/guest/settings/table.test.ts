@@ -3,6 +3,7 @@ import { linesWithSettings } from '../../../../handlers/guest/settings/changes.t
 import { settingOptions } from '../../../../handlers/guest/settings/options.ts';
 import { NEVER_SET, placeOfSetting, refuseOtherSetting } from '../../../../handlers/guest/settings/other-settings.ts';
 import { SETTINGS_BY_NAME, type SettingName } from '../../../../handlers/guest/settings/table.ts';
+import { refusingAs } from '../../../../src/core/failure.ts';
 import { complaints, facts, factsAreHere } from '../../../support/fakes/proxmox-api-description.ts';
 
 const read = (name: string, text: string) => settingOptions()[name as SettingName].schema.safeParse(text).data;
@@ -41,7 +42,7 @@ test('no setting that gives access or reaches the node is a row', () => {
   const never = Object.keys(NEVER_SET).flatMap((names) => names.split(' '));
   expect([...SETTINGS_BY_NAME.keys()].filter((name) => never.includes(name.replace(/\d+$/, '#')))).toEqual([]);
   for (const name of ['sshkeys', 'cipassword', 'cicustom', 'hookscript', 'args', 'hostpci0', 'dev1', 'mp12'])
-    expect(() => refuseOtherSetting(name, 'Not run')).toThrow(/never changed from chat/);
+    expect(() => refuseOtherSetting(name)).toThrow(/never changed from chat/);
 });
 
 test('a row is not also listed as a setting that only Proxmox changes, except for the other type of guest or a new VM', () => {
@@ -78,7 +79,7 @@ describe.skipIf(!factsAreHere).each([
     const noSettings = ['node', 'vmid', 'delete', 'digest', 'revert', 'force', 'skiplock'];
     for (const key of Object.keys(methodOf().parameters?.properties ?? {})) {
       if (noSettings.includes(key) || key === 'tags' || SETTINGS_BY_NAME.get(key)?.types.includes(type)) continue;
-      expect(() => refuseOtherSetting(key.replace('[n]', '3'), 'Not run'), key).toThrow('Not run');
+      expect(() => refusingAs('Not run', () => refuseOtherSetting(key.replace('[n]', '3'))), key).toThrow('Not run');
     }
   });
 });
