@@ -10,7 +10,7 @@ export const GOALS = {
   cardWhileHangingMs: 3_000,
   /** These two compare the package on Slack with a bare Bolt. */
   startRatio: 3.5,
-  memoryRatio: 1.8,
+  memoryRatio: 1.75,
   /** Each call over SSH leaves lines in the journal of a calm node. */
   sshCallsADay: 1500,
   /** This is the ratio of a command's calls among ten times the guests. */
