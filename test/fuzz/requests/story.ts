@@ -1,6 +1,7 @@
 import { loadCommands } from '../../../src/app.ts';
 import type { Command } from '../../../src/core/commands/command.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
+import type { StoredStep } from '../../../src/core/store/store.ts';
 import { requestCardKey } from '../../../src/messages/keys.ts';
 import { Interrupted } from '../../../src/runs/abort-signal.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
@@ -312,7 +313,7 @@ class Story {
 
   /** Faults of the wire hit the call of one step, and the others come with one write of the journal. */
   #arm(fault: Fault, { id, plan }: RequestRecord, faultSeed: number, scheduled?: ScheduledRun): Strike {
-    const { bot, simulator, store } = this.#world;
+    const { bot, simulator } = this.#world;
     const { call } = plan.steps[faultSeed % plan.steps.length]!;
     if (fault === 'lost answer' || fault === 'lost call') {
       const kind = fault === 'lost answer' ? 'lose-answer' : 'drop';
@@ -322,14 +323,10 @@ class Story {
     if (fault === 'failed task') simulator.onTask({}, { fail: 'disk error' });
     if (fault === 'killed task') simulator.onTask({}, { kill: true });
     const victim = (faultSeed % 3 > 0 && plan.target.node) || simulator.nodes[faultSeed % simulator.nodes.length]!;
-    const write = store.writeStep;
-    const strike: Strike = { writes: 0, wantsRestart: false, disarm: () => Object.assign(store, { writeStep: write }) };
     let writes = faultSeed % (2 * plan.steps.length);
     // The number of writes depends on races, so they get a generator of their own.
     const random = new SeededRandom(faultSeed);
-    store.writeStep = async (row, audit) => {
-      scheduled?.noteStep(row);
-      await write.call(store, row, audit);
+    const afterWrite = async (row: StoredStep) => {
       strike.writes++;
       const isBetweenSteps = row.request === id && row.state === 'done' && row.n < plan.steps.length - 1;
       if (isBetweenSteps && random.chance(Math.min(0.4, 3 / plan.steps.length))) {
@@ -352,6 +349,22 @@ class Story {
           simulator.nodes.filter((node) => node !== victim),
         );
     };
+    const strike: Strike = {
+      writes: 0,
+      wantsRestart: false,
+      watchJournal: () => {
+        const { store } = this.#world;
+        const write = store.writeStep;
+        store.writeStep = async (row, audit) => {
+          scheduled?.noteStep(row);
+          await write.call(store, row, audit);
+          await afterWrite(row);
+        };
+        strike.disarm = () => Object.assign(store, { writeStep: write });
+      },
+      disarm: () => undefined,
+    };
+    strike.watchJournal();
     return strike;
   }
 
@@ -412,6 +425,8 @@ class Story {
         if (strike.wantsRestart) {
           strike.wantsRestart = false;
           await world.restart();
+          strike.watchJournal();
+          idle = 0;
         }
         const requests = await Promise.all(asked.map(async ({ id }) => (await world.store.request(id))!));
         if (requests.every(({ state }) => !UNDER_WAY.includes(state))) return requests;
@@ -435,5 +450,7 @@ interface Strike {
   /** How often the journal was written. */
   writes: number;
   wantsRestart: boolean;
+  /** A restarted bot has a new store. Unwatched, its run would seem idle, and time would race while it works. */
+  watchJournal(): void;
   disarm(): unknown;
 }
