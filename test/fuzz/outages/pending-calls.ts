@@ -2,21 +2,32 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { NodeProgramTransport } from '../../../src/core/node-program/nodes.ts';
 
+interface HttpCall {
+  readonly method: string;
+  readonly path: string;
+}
+
 /**
  * Knows which of the bot's calls are on their way. The story moves its clock only while there are none, so a busy
  * machine tells the same story as an idle one.
  */
 export class PendingCalls {
   readonly #calls = new Set<unknown>();
+  readonly #isWatched: (call: HttpCall) => boolean;
   #onSilence = () => {};
   readonly #listeners = Object.entries({
-    'undici:request:create': (message: unknown): void => void this.#calls.add(requestOf(message)),
+    'undici:request:create': (message: unknown) => this.#begin(requestOf(message)),
     'undici:request:trailers': (message: unknown) => this.#end(requestOf(message)),
     'undici:request:error': (message: unknown) => this.#end(requestOf(message)),
   });
 
-  constructor() {
+  constructor(isWatched: (call: HttpCall) => boolean = () => true) {
+    this.#isWatched = isWatched;
     for (const [channel, listener] of this.#listeners) subscribe(channel, listener);
+  }
+
+  get count(): number {
+    return this.#calls.size;
   }
 
   watchSsh(transport: NodeProgramTransport): NodeProgramTransport {
@@ -58,10 +69,14 @@ export class PendingCalls {
     }
   }
 
+  #begin(call: HttpCall): void {
+    if (this.#isWatched(call)) this.#calls.add(call);
+  }
+
   #end(call: unknown): void {
     this.#calls.delete(call);
     if (this.#calls.size === 0) this.#onSilence();
   }
 }
 
-const requestOf = (message: unknown) => (message as { request: unknown }).request;
+const requestOf = (message: unknown) => (message as { request: HttpCall }).request;

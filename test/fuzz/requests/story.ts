@@ -5,6 +5,7 @@ import type { StoredStep } from '../../../src/core/store/store.ts';
 import { requestCardKey } from '../../../src/messages/keys.ts';
 import { Interrupted } from '../../../src/runs/abort-signal.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
+import { PendingCalls } from '../outages/pending-calls.ts';
 import { AccessRemoval, REMOVAL, readmitEverybody } from './access-removal.ts';
 import { type Asked, ChatUsers, inLine, USERS } from './chat-users.ts';
 import { changeInProxmox } from './colleague.ts';
@@ -57,7 +58,8 @@ export async function playStoryUntil(seed: number, sorts: readonly string[]): Pr
 
 async function play(seed: number, steps: (story: Story) => Promise<void>): Promise<Story> {
   const world = await openFuzzWorld();
-  const story = new Story(world, await loadCommands(world.config), new SeededRandom(seed));
+  const pendingChanges = new PendingCalls(({ method, path }) => method !== 'GET' && path.startsWith('/api2/'));
+  const story = new Story(world, await loadCommands(world.config), new SeededRandom(seed), pendingChanges);
   try {
     await world.polls();
     await steps(story);
@@ -66,6 +68,7 @@ async function play(seed: number, steps: (story: Story) => Promise<void>): Promi
   } catch (error) {
     throw new Error(`seed ${seed}: ${(error as Error).message}\n\n${story.told.join('\n')}`, { cause: error });
   } finally {
+    pendingChanges.close();
     await world.close();
   }
 }
@@ -80,6 +83,7 @@ class Story {
   readonly #commands: readonly Command[];
   readonly #random: SeededRandom;
   readonly #invariants: Invariants;
+  readonly #pendingChanges: PendingCalls;
   #hasNodeFailed = false;
   #hasForgotten = false;
   /** How many steps the story itself holds up, while something happens between them. */
@@ -87,8 +91,9 @@ class Story {
   #lastRun = 'none';
   #checker: SequenceChecker | undefined;
 
-  constructor(world: World, commands: readonly Command[], random: SeededRandom) {
+  constructor(world: World, commands: readonly Command[], random: SeededRandom, pendingChanges: PendingCalls) {
     this.#commands = commands;
+    this.#pendingChanges = pendingChanges;
     this.#world = world;
     this.#random = random;
     this.#users = new ChatUsers(world, (line) => this.#tell(line));
@@ -426,7 +431,6 @@ class Story {
           strike.wantsRestart = false;
           await world.restart();
           strike.watchJournal();
-          idle = 0;
         }
         const requests = await Promise.all(asked.map(async ({ id }) => (await world.store.request(id))!));
         if (requests.every(({ state }) => !UNDER_WAY.includes(state))) return requests;
@@ -437,7 +441,9 @@ class Story {
         scheduled?.endBackups(world.clock.now());
         // Racing time would make a bot late that is only busy with its last check.
         if (scheduled?.changes.length === 0) this.#pass(1000);
-        else if (hasBegun && !this.#isBusy()) this.#pass(Math.round(1000 * Math.min(1.15 ** idle++, 600)));
+        // A call that left in time may wait behind dozens of connections, and must not arrive hours later.
+        else if (hasBegun && !this.#isBusy() && this.#pendingChanges.count === 0)
+          this.#pass(Math.round(1000 * Math.min(1.15 ** idle++, 600)));
         return undefined;
       },
       `the end of ${asked.map(({ text }) => text).join(' and ')}`,
