@@ -41,13 +41,13 @@ const afterStartSchema = z.record(z.string(), z.object({ card: z.object({ ids: z
 const FINDING_ID = /^([^/]+)\/(\w+)\/(?:\d+ (\S+): )?(?:.*?(SHA256:\S+)(?: [\w-]+ \(([^)]*)\))?)?/;
 
 /** Lists what the checks found on disks and jump hosts, of all guests. `place` is a vmid, or a jump account. */
-export async function readDiskFindings({ recall }: ReadContext) {
+export async function readDiskFindings({ recall }: Pick<ReadContext, 'recall'>) {
   const nightly = accessCheckMemorySchema.safeParse(await recall(ACCESS_CHECK_SCHEDULE)).data;
   const starts = Object.values(afterStartSchema.safeParse(await recall('access-after-start')).data ?? {});
   const ids = new Set([...(nightly?.known ?? []), ...starts.flatMap(({ card }) => card?.ids ?? [])]);
   const findings = [...ids].flatMap((id) => {
     const [, place, kind = '', user, fingerprint, comment] = FINDING_ID.exec(id) ?? [];
-    return place === undefined ? [] : [{ place, kind, user, key: comment || fingerprint }];
+    return place === undefined ? [] : [{ place, kind, user, fingerprint, key: comment || fingerprint }];
   });
   return { findings, last: nightly?.last };
 }

@@ -36,7 +36,7 @@ export function uncheckedFields({
   unseen,
   unread,
 }: Pick<UnmanagedKeys, 'unseen' | 'unread'>): Pick<RevokeIntent, 'unchecked' | 'unread'> {
-  const unchecked = unseen.filter(({ hadAccess }) => hadAccess).map(({ guest }) => guestLabel(guest));
+  const unchecked = unseen.filter(({ mayHaveKeys }) => mayHaveKeys).map(({ guest }) => guestLabel(guest));
   return { ...(unchecked.length > 0 && { unchecked }), ...(unread.length > 0 && { unread }) };
 }
 
@@ -65,7 +65,7 @@ export function revocationResult(
   for (const { label, value } of observations) if (label === NOT_SEARCHED) lines.push(`${label}: ${value}.`);
   if (unchecked)
     lines.push(
-      `Not checked: ${unchecked.join(', ')}. A rollback, restore or clone may have brought old keys there.`,
+      `Not checked: ${unchecked.join(', ')}. Keys may be there that have no grant, as after a rollback, restore or clone.`,
       cardText`Next: ask again once ${commandText('ssh who')} can check each of these, or delete copies that nobody needs.`,
     );
   if (unread)

@@ -238,6 +238,10 @@ export function planContext(world: FakeWorld, around: Around = {}): PlanContext 
     underWay: async () => [],
     people: async () => around.people ?? [],
     clusters: [{ name: world.name, reader: fakeView(world, around.sees), nodes: around.nodes ?? fakeNodes([]) }],
+    inCluster: () => ({
+      defaults: around.defaults ?? defaults,
+      recall: async (schedule) => around.memories?.[schedule],
+    }),
   };
 }
 
