@@ -1,8 +1,7 @@
 import type { Card, CardText, Fact } from '../../../src/core/chat/card.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
-import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { cardText } from '../../../src/core/text/card-text.ts';
 import { bold } from '../../../src/core/text/parts.ts';
 import { resultCard } from '../../cards/change-cards.ts';
 import type { UnmanagedKeys } from '../accounts/unmanaged-keys.ts';
@@ -36,7 +35,9 @@ export function uncheckedFields({
   unseen,
   unread,
 }: Pick<UnmanagedKeys, 'unseen' | 'unread'>): Pick<RevokeIntent, 'unchecked' | 'unread'> {
-  const unchecked = unseen.filter(({ mayHaveKeys }) => mayHaveKeys).map(({ guest }) => guestLabel(guest));
+  const unchecked = unseen
+    .filter(({ mayHaveKeys }) => mayHaveKeys)
+    .map(({ label, sign }) => (sign ? `${label} (${sign})` : label));
   return { ...(unchecked.length > 0 && { unchecked }), ...(unread.length > 0 && { unread }) };
 }
 
@@ -66,7 +67,7 @@ export function revocationResult(
   if (unchecked)
     lines.push(
       `Not checked: ${unchecked.join(', ')}. Keys may be there that have no grant, as after a rollback, restore or clone.`,
-      cardText`Next: ask again once ${commandText('ssh who')} can check each of these, or delete copies that nobody needs.`,
+      'Next: ask again once each of these runs and Bascule may enter it. A copy that nobody needs can be deleted instead.',
     );
   if (unread)
     lines.push(

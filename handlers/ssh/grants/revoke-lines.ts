@@ -3,6 +3,7 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
 import { fullDateOfStamp } from '../../cards/full-date.ts';
 import { describeKeptSudo, uncheckedSudoFacts } from '../accounts/sudo.ts';
+import type { ForgottenAccount } from '../accounts/unmanaged-keys.ts';
 import { kindAndVmid, onceItIsBack } from './granted-guest.ts';
 import { type HeldAccess, queuedWithoutGrant, type Revocation } from './plan-revoke.ts';
 
@@ -90,3 +91,8 @@ export const openSessionsLine = (person: string, user: string, vmid: number, gue
 
 /** `ssh import` is no way out: it refuses root, and people whose link is gone. */
 export const handAddedKeyLine = (key: string): string => `${NOT_REMOVED}${key}. Next: delete it from that file by hand`;
+
+export function forgottenAccountLine({ cluster, guest, user }: ForgottenAccount): string {
+  const next = `if it is theirs, {root}ssh revoke person:${user} vmid:${guest.vmid} cluster:${cluster}`;
+  return `${NOT_REMOVED}the account ${user} in ${guestLabel(guest)}, whose grant the bot has forgotten. Next: ${next}`;
+}

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { suspectUnrecordedAccess } from '../../../../handlers/ssh/accounts/unrecorded-access.ts';
+import { describeSignOfAccess, readSignsOfAccess } from '../../../../handlers/ssh/accounts/unrecorded-access.ts';
 import { accessFinding } from '../../../../handlers/ssh/grants/compare.ts';
 
 const DAY = 86_400_000;
@@ -11,8 +11,10 @@ const found = (vmid: number, fingerprint: string) => ({
 const read = (daysAgo: number, ...vmids: number[]) => ({ known: [], last: { at: NOW - daysAgo * DAY, vmids } });
 const olderStore = (daysAgo: number) => ({ until: NOW, provenUntil: NOW - daysAgo * DAY });
 
+type Given = { memory?: object; storeDoubt?: object; longest?: number; template?: boolean };
+
 // biome-ignore format: this is a table
-test.each([
+test.each<[string, boolean, Given]>([
   ['not without a reason', false, {}],
   ['where the access check has seen a key of theirs', true, { memory: found(150, 'SHA256:theirs') }],
   ['not for the key of somebody else', false, { memory: found(150, 'SHA256:other') }],
@@ -29,6 +31,6 @@ test.each([
   const { memory, storeDoubt, longest = 90 * 86_400, template = false } = given;
   const recall = async (schedule: string) => (schedule === 'access-reconcile' ? memory : undefined);
   const context = { clock: { now: () => NOW }, storeDoubt, inCluster: () => ({ defaults: { ssh: { longest } }, recall }) };
-  const isSuspect = await suspectUnrecordedAccess(new Set(['SHA256:theirs']), 'home', context);
-  expect(isSuspect({ vmid: 150, template })).toBe(expected);
+  const signs = await readSignsOfAccess(new Set(['SHA256:theirs']), 'home', context as never);
+  expect(describeSignOfAccess(signs, { vmid: 150, template }) !== undefined).toBe(expected);
 });
