@@ -45,7 +45,7 @@ async function liveForAWeek(reboot: () => Promise<void>) {
   await live(DAY + 4 * HOUR);
   await change('ct shutdown hello', 'hello is shut down');
   await live(4 * HOUR);
-  await change('ct start hello', 'Starting CT');
+  await change('ct start hello', 'hello runs on');
   await live(2 * DAY - 4 * HOUR);
   await reboot();
   await live(20 * MINUTE, 2 * MINUTE);
