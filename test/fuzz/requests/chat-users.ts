@@ -40,8 +40,12 @@ export class ChatUsers {
       .filter(({ text }) => !isWaitingNote(text));
   }
 
+  #messagesAbout(id: string, who: Name) {
+    return this.#sees(who).filter(({ text }) => text.includes(`${id} · `));
+  }
+
   card(id: string, who: Name) {
-    return this.#sees(who).findLast(({ text }) => text.includes(`${id} · `));
+    return this.#messagesAbout(id, who).at(-1);
   }
 
   /** Resolves its request, or nothing where it was refused. */
@@ -77,7 +81,9 @@ export class ChatUsers {
       const old = new Set(this.#sees(who).map(({ message }) => message.ts));
       await click();
       const isRefused = () => this.#sees(who).some(({ message }) => !old.has(message.ts) && isPrivate(message));
-      const isCounted = () => new RegExp(`${who} (approved|confirmed)|(approved|confirmed) by .*${who}`).test(card());
+      const vote = new RegExp(`${who} (approved|confirmed)|(approved|confirmed) by .*${who}`);
+      // The news of an approval for a set time names nobody, and may stand below the card by now.
+      const isCounted = () => this.#messagesAbout(id, who).some(({ text }) => vote.test(text));
       await slack.waitFor(() => isCounted() || isRefused(), `what ${label} does to ${id}`);
       return isCounted();
     };
