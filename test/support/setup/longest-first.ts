@@ -2,7 +2,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** These files are short, but take minutes. */
 const LONG =
-  /simulated-month|habits\/(hangs|month)|several-and-later|story\.slow|demo[\w-]*\.slow|test\/fuzz\/input\/|test\/system\/(crash|spread|demo|package)/;
+  /simulated-month|bad-moment|habits\/(hangs|month)|several-and-later|story\.slow|demo[\w-]*\.slow|test\/fuzz\/input\/|test\/system\/(crash|spread|demo|package)/;
 
 /** These take the whole machine, and wait for each other (system/node/real-node.ts). */
 const ALONE = /test\/system\/(node-|files-whole-bot)/;
