@@ -29,7 +29,7 @@ import { fail } from '../../core/failure.ts';
 import { redactHiddenGuestsInJson } from '../../core/people/guest-visibility.ts';
 import type { Person } from '../../core/people/person.ts';
 import type { PolicyResource } from '../../core/people/policy.ts';
-import { readJsonSetting, scheduleSetting } from '../../core/store/json-setting.ts';
+import { readScheduleMemory } from '../../core/store/json-setting.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { WAS_NOT_RUN } from '../../core/text/common-words.ts';
 import { inSlices } from '../../core/waiting/slices.ts';
@@ -238,7 +238,7 @@ export class HandlerContexts {
       findPerson: personFinder(people, kept, place.platform, person.id),
       resolvePerson: personResolver(people, store, place.platform),
       hasLeft: (id) => people.hasLeftEveryChat(id),
-      recall: (schedule) => readJsonSetting(store, scheduleSetting(requireCluster().name, schedule, 'kept')),
+      recall: (schedule) => readScheduleMemory(store, requireCluster().name, schedule),
       people: () => listKnownPeople(people, kept),
       defaults: planning.defaults(cluster ?? [...clusters.keys()][0] ?? ''),
     };

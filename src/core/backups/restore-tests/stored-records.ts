@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { cachePerObject } from '../../basics/cache-per-object.ts';
 import { MINUTE, toMs } from '../../basics/time-units.ts';
-import { readJsonSetting, scheduleSetting } from '../../store/json-setting.ts';
+import { readJsonSetting, readScheduleMemory } from '../../store/json-setting.ts';
 import type { Store } from '../../store/store.ts';
 import { KeyedQueue } from '../../waiting/keyed-queue.ts';
 import { type BackupTests, recordSchema, scheduleMemorySchema, type TestRecord, withTest } from './records.ts';
@@ -28,7 +28,7 @@ export async function readBackupTests(
   cluster: string,
   isScheduled: boolean,
 ): Promise<BackupTests> {
-  const memory = isScheduled && (await readJsonSetting(parts.store, scheduleSetting(cluster, TEST_SCHEDULE, 'kept')));
+  const memory = isScheduled && (await readScheduleMemory(parts.store, cluster, TEST_SCHEDULE));
   const refusals = scheduleMemorySchema.safeParse(memory).data?.refusals ?? [];
   return { isScheduled, records: await loadTestRecords(parts, cluster), refusals };
 }
