@@ -34,7 +34,9 @@ export class TrafficMeter {
 function nextReading(before: Reading | undefined, row: GuestRow, uptime: number, at: number): Reading {
   const { vmid, node } = row;
   if (before?.node === node && before.uptime === uptime) return before;
-  const totals = { disk: sum(row.diskread, row.diskwrite), network: sum(row.netin, row.netout) };
+  // Proxmox lists 0 where it has no total: for a container on ZFS, and for a VM that has missed one status query.
+  const written = row.diskwrite === 0 ? undefined : row.diskwrite;
+  const totals = { disk: sum(row.diskread, written), network: sum(row.netin, row.netout) };
   // The totals begin anew with a restart, and on another node.
   if (before?.node !== node || uptime < before.uptime) return { node, uptime, ...totals, traffic: undefined };
   const seconds = uptime - before.uptime;

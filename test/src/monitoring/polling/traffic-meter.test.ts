@@ -13,7 +13,20 @@ test.each<[string, readonly Partial<GuestRow>[], readonly object[]]>([
   ['a restart gives none', [{ ...LATER, uptime: 20 }], []],
   ['a migration gives none', [{ ...LATER, node: 'ovh2' }], []],
   ['a stop ends them', [LATER, { status: 'stopped', uptime: 0 }], []],
-  ['a total that fell is unknown', [{ ...LATER, diskwrite: 0 }], [{ ...RATES, disk: undefined }]],
+  ['a total that fell is unknown', [{ ...LATER, diskwrite: 1 }], [{ ...RATES, disk: undefined }]],
+  [
+    'no counted write is unknown, as for a container on ZFS',
+    [
+      { ...FIRST, uptime: 110, diskwrite: 0 },
+      { ...LATER, diskwrite: 0 },
+    ],
+    [{ vmid: 200, disk: undefined, network: 15, seconds: 20, at: 2 }],
+  ],
+  [
+    'all bytes since the start are not taken for those since a missed status query',
+    [{ ...FIRST, uptime: 110, diskread: 0, diskwrite: 0 }, LATER],
+    [{ vmid: 200, disk: undefined, network: 15, seconds: 20, at: 2 }],
+  ],
   ['a total that is missing is unknown', [{ ...LATER, netin: undefined }], [{ ...RATES, network: undefined }]],
 ])('%s', (_, later, expected) => {
   const meter = new TrafficMeter();
