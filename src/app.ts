@@ -9,7 +9,7 @@ import type { AuditSealerFactory } from '../adapters/store/index.ts';
 import { selftestChannelOver } from '../adapters/store/selftest-channel.ts';
 import { SecondFactors } from '../adapters/totp/index.ts';
 import { checks } from '../handlers/checks/index.ts';
-import { checkSurvival } from '../handlers/failover/check-survival.ts';
+import { checkSurvival } from '../handlers/ha/survival/check-survival.ts';
 import { commands, schedules } from '../handlers/index.ts';
 import { sharedOptions } from '../handlers/options/index.ts';
 import { translateShellHabit } from '../handlers/shell-habits.ts';

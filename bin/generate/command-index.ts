@@ -5,17 +5,7 @@ import { join } from 'node:path';
 const HANDLERS = join(import.meta.dirname, '../../handlers');
 
 /** These hold what commands share, and no command. So does every subfolder of a noun's folder. */
-const SHARED = [
-  'index.ts',
-  'shell-habits.ts',
-  'cards',
-  'checks',
-  'failover',
-  'guest',
-  'operations',
-  'options',
-  'vocabulary',
-];
+const SHARED = ['index.ts', 'shell-habits.ts', 'cards', 'checks', 'guest', 'operations', 'options', 'vocabulary'];
 
 /** The formatter's limit, from biome.json. */
 const LINE_WIDTH = 120;

@@ -5,7 +5,7 @@ import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { backupsLostBy, jobsAfterMove, type Pruning, predictLostBackups } from '../backup/losses/lost-backups.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
-import { isSamePreference } from '../failover/ha-forecast.ts';
+import { isSamePreference } from '../ha/survival/ha-forecast.ts';
 import { describePruneRule } from './backups/pruning-text.ts';
 import { preferencesAfter } from './changes/ha-preferences.ts';
 

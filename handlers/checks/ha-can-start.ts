@@ -15,7 +15,7 @@ import {
   readGuestWithFailoverFacts,
   survivalOf,
   waitForFirstCopy,
-} from '../failover/ha-forecast.ts';
+} from '../ha/survival/ha-forecast.ts';
 import { adviceToEnableJob } from '../replication/status/job-states.ts';
 import { attributeDangersToGuest } from './changes/guests.ts';
 import { preferencesAfter } from './changes/ha-preferences.ts';

@@ -7,7 +7,7 @@ import { haMovesBecause, haMoveTo, readHaView, withHaService, withHaSettings } f
 import { otherNodeOfJob } from '../../src/core/ha/old-copies.ts';
 import { ANY_NODE } from '../../src/core/ha/survival.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
-import { isSamePreference } from '../failover/ha-forecast.ts';
+import { isSamePreference } from '../ha/survival/ha-forecast.ts';
 import { preferencesAfter } from './changes/ha-preferences.ts';
 
 const KINDS = [

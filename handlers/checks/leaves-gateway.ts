@@ -8,7 +8,7 @@ import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import { gatewayOnNode, gatewaysOfRule } from '../../src/core/site/address-rule.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
-import { setupOfLostGuest } from '../failover/guest-config.ts';
+import { setupOfLostGuest } from '../guest/recover/guest-config.ts';
 import { nodeHasAddress, readNodeAddresses } from './network/neighbours.ts';
 
 /** A guest whose gateway is its own node takes that address along, and then depends on a node that it is not on. */

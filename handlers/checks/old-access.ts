@@ -6,7 +6,7 @@ import { allowsVm } from '../../src/core/node-program/vm-allowance.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
-import { oldestReplicationTime } from '../failover/replicas.ts';
+import { oldestReplicationTime } from '../guest/recover/replicas.ts';
 import { vmidOfBackup } from '../guest/used-vmids.ts';
 import { isGrantActive } from '../ssh/github/key-changes.ts';
 import { type GrantPeriod, readGrantHistory } from '../ssh/grants/history.ts';

@@ -1,3 +1,3 @@
-import { recoverCommand } from '../failover/command.ts';
+import { recoverCommand } from '../guest/recover/command.ts';
 
 export const ctRecover = recoverCommand('lxc');

@@ -5,9 +5,9 @@ import { thenCheckOldCopies } from '../../src/core/operations/old-copies.ts';
 import { SWITCH_REPLICATION, switchReplicationStep } from '../../src/core/operations/replication.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { previewCard } from '../cards/change-cards.ts';
-import { resultWithOldCopies } from '../failover/keep-cards.ts';
 import { replicationJobOption } from '../options/index.ts';
 import { type ReplicationJobIntent, replicationJobPlan, requireReplicationJob } from './jobs/existing-job.ts';
+import { resultWithOldCopies } from './lost-changes/keep-cards.ts';
 
 type DisableIntent = ReplicationJobIntent & { readonly isOutsideHa?: true };
 

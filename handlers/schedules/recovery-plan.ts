@@ -68,7 +68,7 @@ async function run(context: ScheduleContext): Promise<void> {
     await postNotice({ whole: true, key, card, inShort: recoveryPlanInShort(plan, changes) });
   };
   if (!memory || isDue) {
-    const key = `recovery-plan/${formatStamp(now)}`;
+    const key = `recovery/${formatStamp(now)}`;
     await post(key);
     await remember({ key, at: now, posted: entries, shown, brief, readAt: now });
     if (memory) await postNotice(outdatedNotice(memory.key, cluster, formatDate(now, zone)));

@@ -4,8 +4,8 @@ import { unlessFailed } from '../../src/core/failure.ts';
 import { isHaDisarmed } from '../../src/core/ha/ha.ts';
 import { vmidOfService } from '../../src/core/ha/ha-moves.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
-import { type AbortIntent, hasReceiveToEnd, readLiveTargets } from '../failover/receive.ts';
-import { ReceiveAttempts } from '../failover/receive-attempts.ts';
+import { type AbortIntent, hasReceiveToEnd, readLiveTargets } from '../replication/receives/receive.ts';
+import { ReceiveAttempts } from '../replication/receives/receive-attempts.ts';
 
 /** A watchdog has reset its node at most so long after HA's last report. HA takes the guests after two minutes. */
 const RESET_BY_MS = toMs(80);

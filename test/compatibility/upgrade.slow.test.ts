@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { nodeProgram } from '../../adapters/ssh/agent/program.ts';
-import { endOfRun, losePve2, openUnpolledPair, runningOn, SAW, vm } from '../handlers/failover/failed-node.ts';
+import { endOfRun, losePve2, openUnpolledPair, runningOn, SAW, vm } from '../handlers/guest/recover/failed-node.ts';
 import type { World } from '../support/fakes/bot-world.ts';
 import { letTimePass } from '../support/fakes/small-site.ts';
 import { ed25519 } from '../support/platforms/github-keys.ts';

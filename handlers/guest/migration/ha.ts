@@ -14,8 +14,8 @@ import {
 } from '../../../src/core/ha/ha-moves.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
-import { whyNodesAreFixed } from '../../failover/ha-forecast.ts';
-import { hasHaGivenUp } from '../../failover/stranded.ts';
+import { whyNodesAreFixed } from '../../ha/survival/ha-forecast.ts';
+import { hasHaGivenUp } from '../../ha/survival/stranded.ts';
 import { findHaService } from '../ha-and-tags.ts';
 import type { PlacementObstacle } from '../placement/verdict.ts';
 import type { MigrationFacts } from './facts.ts';

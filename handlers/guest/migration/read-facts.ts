@@ -8,7 +8,7 @@ import { readHaView } from '../../../src/core/ha/ha-moves.ts';
 import { runsJob } from '../../../src/core/operations/replication.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
-import { adviceIfStranded } from '../../failover/stranded.ts';
+import { adviceIfStranded } from '../../ha/survival/stranded.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
 import { findHaService } from '../ha-and-tags.ts';
 import { readListedSizes } from '../placement/disk-copies.ts';

@@ -5,7 +5,7 @@ import { haPriorityOf } from '../../../src/core/ha/ha-moves.ts';
 import { onItsNode, vmidWord } from '../../../src/core/operations/by-hand.ts';
 import { GUEST_TOOL } from '../../../src/core/pve/type-words.ts';
 import { endReceiveLine } from '../../../src/core/pve/unfinished-receive.ts';
-import { linesToKeep, linesToMoveInHa, linesToStart } from '../../failover/by-hand.ts';
+import { linesToKeep, linesToMoveInHa, linesToStart } from '../../guest/recover/by-hand.ts';
 
 /** How people change a guest without the bot. `pct`, `qm` and `vzdump` work only on the node that has the guest. */
 

@@ -9,10 +9,10 @@ import {
 } from '../../../src/core/systems/zfs-copies.ts';
 import { formatDateAndTime } from '../../../src/core/text/format.ts';
 import { quoteForShell } from '../../../src/core/text/shell-word.ts';
-import { linesToMoveInHa, linesToStart, notAMemberLine } from '../../failover/by-hand.ts';
-import type { FailoverFacts } from '../../failover/ha-forecast.ts';
 import { arrivingRestarted } from '../../guest/placement/arrival.ts';
 import { checkCanRunOn } from '../../guest/placement/can-run.ts';
+import { linesToMoveInHa, linesToStart, notAMemberLine } from '../../guest/recover/by-hand.ts';
+import type { FailoverFacts } from '../../ha/survival/ha-forecast.ts';
 import type { RecoveryGuest, RecoveryState } from './cluster-state.ts';
 import { linesToKeepOldDisks } from './old-disks.ts';
 

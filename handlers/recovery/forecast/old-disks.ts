@@ -1,5 +1,5 @@
-import { linesToKeep } from '../../failover/by-hand.ts';
-import { neededHaHolds } from '../../failover/keep-steps.ts';
+import { linesToKeep } from '../../guest/recover/by-hand.ts';
+import { neededHaHolds } from '../../replication/lost-changes/keep-steps.ts';
 import type { RecoveryGuest, RecoveryState } from './cluster-state.ts';
 
 /** These lines keep the disks on a guest's failed node while HA runs it on one of `hosts`. */

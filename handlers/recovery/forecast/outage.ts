@@ -7,10 +7,10 @@ import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { diskForDefaults } from '../../../src/core/pve/copied-disks.ts';
 import { whyArchitectureDiffers } from '../../../src/core/pve/processors.ts';
 import { copiedDisks, wereCopiesSearched } from '../../../src/core/systems/zfs-copies.ts';
-import { linesToRestore, linesToStart } from '../../failover/by-hand.ts';
-import { type FailoverFacts, survivalOf } from '../../failover/ha-forecast.ts';
 import { arrivingRestarted } from '../../guest/placement/arrival.ts';
 import { checkCanRunOn } from '../../guest/placement/can-run.ts';
+import { linesToRestore, linesToStart } from '../../guest/recover/by-hand.ts';
+import { type FailoverFacts, survivalOf } from '../../ha/survival/ha-forecast.ts';
 import type { RecoveryGuest, RecoveryState } from './cluster-state.ts';
 import { startFromZfsCopy } from './from-zfs-copy.ts';
 

@@ -9,7 +9,7 @@ import {
   survivalOf,
   whyNodesAreFixed,
   withAllNodesUp,
-} from '../../failover/ha-forecast.ts';
+} from '../../ha/survival/ha-forecast.ts';
 
 /** HA chooses a node without looking for the guest's disks. It may choose one of `without`, and only `nodes` have them. */
 export type HaGap = {

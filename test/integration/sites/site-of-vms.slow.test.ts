@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { withVmImages } from '../../../adapters/simulator/cluster/cloud-images.ts';
 import { DEMO_VM_SETTINGS, SITE_WORLDS, type WorldSpec } from '../../../adapters/simulator/index.ts';
-import { losePve2, runningOn, SAW } from '../../handlers/failover/failed-node.ts';
+import { losePve2, runningOn, SAW } from '../../handlers/guest/recover/failed-node.ts';
 import { finishRun, letTimePass } from '../../support/fakes/small-site.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { openWorldFromInit } from '../../support/fakes/world-from-init.ts';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { quoteArgs } from '../../../adapters/ssh/quote.ts';
-import { linesToStart } from '../../../handlers/failover/by-hand.ts';
+import { linesToStart } from '../../../handlers/guest/recover/by-hand.ts';
 import { endReceiveLine, showRollbacksLine } from '../../../src/core/pve/unfinished-receive.ts';
 import { afterwards, expectFacts, told, until } from './asking.ts';
 import { cutSend, type Form, fill } from './cut-send.ts';

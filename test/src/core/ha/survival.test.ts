@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { checkSurvival } from '../../../../handlers/failover/check-survival.ts';
+import { checkSurvival } from '../../../../handlers/ha/survival/check-survival.ts';
 import { GIB } from '../../../../src/core/basics/byte-units.ts';
 import { DAY } from '../../../../src/core/basics/time-units.ts';
 import type { ClusterReader } from '../../../../src/core/cluster/cluster.ts';

@@ -1,0 +1,226 @@
+import { MINUTE } from '../../../src/core/basics/time-units.ts';
+import type { Fact } from '../../../src/core/chat/card.ts';
+import type { Guest, GuestDetail, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
+import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
+import { refusingAs, throwRefusal } from '../../../src/core/failure.ts';
+import { haSid } from '../../../src/core/ha/ha.ts';
+import { readHaView } from '../../../src/core/ha/ha-moves.ts';
+import { startStep } from '../../../src/core/operations/guest/power.ts';
+import { haStep, setHaResourceCall } from '../../../src/core/operations/ha.ts';
+import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
+import { thenCheckOldCopies } from '../../../src/core/operations/old-copies.ts';
+import { guestLock } from '../../../src/core/plans/lock-names.ts';
+import type { PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { endReceiveLine } from '../../../src/core/pve/unfinished-receive.ts';
+import { isUnusedDisk } from '../../../src/core/pve/volumes.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
+import { nodeCall } from '../../../src/core/verbs/call.ts';
+import { guestTarget } from '../../cards/change-cards.ts';
+import { chooseHaChannel, dryRunFirstHaStep } from '../../ha/settings/preconditions.ts';
+import { requireNode, requireUnlocked } from '../../operations/preconditions.ts';
+import { rehearseOnNode } from '../../operations/rehearse-on-node.ts';
+import { neededHaHolds, pauseStep, planHaHolds } from '../../replication/lost-changes/keep-steps.ts';
+import { planReceiveEnd } from '../../replication/receives/receive.ts';
+import { readHaService } from '../ha-and-tags.ts';
+import { assertPoolsAnswer, assertPoolsWork, locateMissingDisks, type MissingDisks } from '../missing-disks.ts';
+import { linesToKeep, linesToMove, linesToMoveInHa } from './by-hand.ts';
+import {
+  assertNoJobBeingRemoved,
+  describeCopyAge,
+  leavingOutOfSeveral,
+  lostChangesDangers,
+  lostSnapshotFacts,
+  type RecoverIntent,
+  type RecoveryRequest,
+} from './plan.ts';
+import { type GuestReplica, readReplicaOn } from './replicas.ts';
+
+/**
+ * A stopped guest's node is up, but lacks its disks: HA has put it there, or the pool has failed or was replaced.
+ * `recover` moves it to the running node with the newest copy, and starts it there. The same plan keeps the lost changes.
+ */
+
+type DiskHolder = Pick<GuestReplica, 'node' | 'taken' | 'uneven' | 'lostSnapshots'> & {
+  /** Replication writes to these disks, or has left them behind. Otherwise the guest itself ran on them. */
+  readonly isReplica: boolean;
+};
+
+/** Resolves undefined for a guest in any other state. Its own node gives it away, so nobody need prove that a node is off. */
+export async function planBackToDisks(
+  listed: Guest,
+  { target }: RecoveryRequest,
+  context: PlanContext,
+): Promise<PlanBody<RecoverIntent> | undefined> {
+  const { everything, reader } = context;
+  const { node: on, type, vmid } = listed;
+  const nodes = await everything.nodes();
+  if (!nodes.some(({ name, online }) => name === on && online)) return undefined;
+  const guest = await reader.guestDetail(listed);
+  const label = guestLabel(guest);
+  const what = `${label} was not started on another node`;
+  return refusingAs(what, async () => {
+    if (guest.status !== 'stopped') await assertPoolsWork(guest, context);
+    const found = await locateMissingDisks(guest, context);
+    if (!found) {
+      await assertPoolsAnswer(guest, context);
+      return undefined;
+    }
+
+    const isManaged = (await readHaService(context, listed)) !== undefined;
+    const jobs = (await everything.replicationJobs()).filter((job) => job.guest === vmid);
+    const holders = await rankHolders(guest, found, jobs, context);
+    const named = target === undefined ? undefined : requireNode(nodes, target, 'target').name;
+    const chosen = await leavingOutOfSeveral(context, async () => chooseHolder(guest, holders, named, found));
+    const to = chosen.node;
+    const newer = holders.slice(0, holders.indexOf(chosen)).map(({ node }) => node);
+    // A loose cable also makes a pool fail, and it then returns with the newest data.
+    const mayBeNewer = [...newer, ...found.unreachable, ...(found.failedStorage ? [on] : [])];
+    const from = mayBeNewer.join(' or ') || (isManaged ? 'its old node' : on);
+    assertNoJobBeingRemoved(jobs, from);
+    const guards = [requireUnlocked(guest), `copy:${to}`];
+
+    const paused = chosen.isReplica || mayBeNewer.length > 0 ? jobs : [];
+    const replication = paused.map(({ id }) => id).sort();
+    const [ha, setup] = await Promise.all([readHaView(everything), everything.haSetup()]);
+    const needed = neededHaHolds(
+      mayBeNewer.map((node) => ({ guest, node, hosts: [to] })),
+      ha,
+    );
+    const visible = new Set((await reader.guests()).map((other) => other.vmid));
+    const keeping = linesToKeep(
+      replication,
+      needed.filter((hold) => visible.has(hold.vmid)),
+      setup,
+    );
+    const ending = chosen.isReplica ? [endReceiveLine([vmid])] : [];
+    const byHand = (isManaged ? linesToMoveInHa : linesToMove)(guest, to, [...keeping, ...ending]).join(' && ');
+    const move = nodeCall({ cluster: reader.name, node: on }, 'guest.rehome', { vmid, type, to });
+    const isMovedByHa = isManaged && !found.failedStorage;
+    await rehearseOnNode(move, cardText`on ${to}: ${asCode(byHand)}`, context);
+    const held = await planHaHolds(needed, context);
+    const steps = [
+      ...(isManaged ? [await disableStep(guest, byHand, context)] : []),
+      ...paused.filter(({ disabled }) => !disabled).map((job) => pauseStep(job, from)),
+      ...held.steps,
+      nodeProgramStep(move, { name: 'move', says: `Moving the configuration of ${label} from ${on} to ${to}` }),
+      // Until the move, the node takes a receive for healthy, because the guest belongs to a member.
+      ...(chosen.isReplica ? await planReceiveEnd(guest, to, context) : []),
+      startStep({ ...guest, node: to }),
+    ];
+    const copy = chosen.isReplica ? chosen.taken : undefined;
+    return {
+      refusal: what,
+      target: guestTarget(guest, { identity: guest.mac }),
+      title: `Start ${label} on ${to}, which has its disks`,
+      intent: {
+        from,
+        to,
+        noDisksOn: on,
+        proof: isMovedByHa ? 'HA has moved it' : `it is stopped on ${on}`,
+        copy: copy ?? null,
+        replication,
+        holds: held.holds.length > 0 ? held.holds : undefined,
+        lock: null,
+      },
+      guards,
+      observations: [
+        {
+          label: `Disks on ${to}`,
+          value: describeAge(chosen, isManaged && mayBeNewer.length === 0, context),
+          stands: 'in-summary',
+        },
+        ...lostSnapshotFacts(chosen),
+        ...(await foreignDiskFacts(guest, to, context)),
+      ],
+      risks: [...lostChangesDangers({ ...chosen, taken: copy }, from, context), ...newerDataDangers(mayBeNewer)],
+      steps: thenCheckOldCopies(steps, mayBeNewer, [vmid]),
+      locks: [...new Set([guestLock(reader.name, vmid), ...held.locks])],
+    };
+  });
+}
+
+/** Lists the nodes with all its disks, the newest data first. */
+async function rankHolders(
+  { vmid, type, node: from }: Guest,
+  { complete }: MissingDisks,
+  jobs: readonly ReplicationJob[],
+  context: PlanContext,
+): Promise<readonly DiskHolder[]> {
+  const copies = await Promise.all(
+    complete.map(async (node) => {
+      if (jobs.length === 0) return { node, taken: undefined, uneven: false, lostSnapshots: [] };
+      return readReplicaOn(node, { vmid, type, from }, context);
+    }),
+  );
+  // A replication leaves its snapshot on both sides, so the guest's own disks have the newest one too.
+  const newest = Math.max(...copies.map(({ taken = 0 }) => taken));
+  return copies
+    .map((copy) => ({
+      ...copy,
+      isReplica: (copy.taken ?? 0) < newest || jobs.some(({ target }) => target === copy.node),
+    }))
+    .sort((a, b) => Number(a.isReplica) - Number(b.isReplica) || (b.taken ?? 0) - (a.taken ?? 0));
+}
+
+function chooseHolder(
+  { node: on, vmid }: Guest,
+  holders: readonly DiskHolder[],
+  named: string | undefined,
+  { unreachable }: MissingDisks,
+): DiskHolder {
+  const [best, second] = holders;
+  if (!best) {
+    const restore = cardText`restore its last backup: ${asCode(`{root}backup list vmid:${vmid}`)}`;
+    let next = restore;
+    if (unreachable.length > 0)
+      next = cardText`bring ${unreachable.join(' and ')} back; if that is impossible, ${next}`;
+    const why = `Neither ${on} nor another node that is up has all its disks`;
+    return throwRefusal('conflict', { why, next, needs: unreachable, otherwise: cardText`You can ${restore}` });
+  }
+  const next = `choose ${holders.map(({ node }) => `target:${node}`).join(' or ')}`;
+  if (named !== undefined) {
+    const why = `${named} does not have all its disks, or cannot be asked`;
+    return holders.find(({ node }) => node === named) ?? throwRefusal('conflict', { why, next });
+  }
+  if (second && !second.isReplica)
+    throwRefusal('conflict', {
+      why: 'Several nodes have disks of this guest, and nothing shows which are newer',
+      next,
+    });
+  return best;
+}
+
+function describeAge(holder: DiskHolder, isLeftByHa: boolean, context: PlanContext): string {
+  if (!holder.isReplica && isLeftByHa) return 'the disks themselves, not a replica';
+  if (holder.taken === undefined) return 'their age is unknown';
+  return describeCopyAge(holder, context);
+}
+
+/** Proxmox neither replicates nor lists such a disk with the guest, so the choice of the node has left it aside. */
+async function foreignDiskFacts({ vmid, volumes }: GuestDetail, to: string, { everything }: PlanContext) {
+  const shared = (await everything.storages(to)).filter((storage) => storage.shared).map(({ id }) => id);
+  return volumes
+    .filter(
+      ({ key, owner = vmid, storage = '' }) => owner !== vmid && !shared.includes(storage) && !isUnusedDisk({ key }),
+    )
+    .map(({ volid }): Fact => ({ label: `It starts only if ${to} also has`, value: volid, stands: 'among-dangers' }));
+}
+
+function newerDataDangers(nodes: readonly string[]): readonly PlanDanger[] {
+  if (nodes.length === 0) return [];
+  const says = `${nodes.join(' or ')} may have newer data. A later move of the guest there overwrites it.`;
+  return [{ code: 'newer-copy', says }];
+}
+
+/** Only `disabled` ends the state error, and only a stopped guest is followed to another node (pve-ha-manager 5.2). */
+async function disableStep(guest: GuestDetail, byHand: string, context: PlanContext): Promise<PlannedStep> {
+  const work = setHaResourceCall(guest, { state: 'disabled' }, await chooseHaChannel(context, guest, byHand));
+  const step = haStep('disable', `Disabling ${guestLabel(guest)} in HA`, work);
+  await dryRunFirstHaStep([step], context);
+  return {
+    ...step,
+    settle: { probe: { kind: 'ha-stopped', sid: haSid(guest) }, seconds: 2 * MINUTE },
+    stays: `${guestLabel(guest)} may still be disabled in HA.`,
+  };
+}

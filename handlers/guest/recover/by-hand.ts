@@ -1,0 +1,111 @@
+import type { GuestLocation } from '../../../src/core/cluster/guest-lookup.ts';
+import type { HaSetup } from '../../../src/core/ha/ha.ts';
+import { haSwitchLine } from '../../../src/core/operations/ha.ts';
+import type { GuestType } from '../../../src/core/plans/plan.ts';
+import { guestConfigFolder, moveConfigLine } from '../../../src/core/pve/guest-config.ts';
+import { GUEST_NOUN, GUEST_TOOL } from '../../../src/core/pve/type-words.ts';
+import { endReceiveLine } from '../../../src/core/pve/unfinished-receive.ts';
+import type { HaHold } from '../../replication/lost-changes/keep-steps.ts';
+
+/**
+ * People type these lines as root to start the guest of a node that is off. Refusals and the recovery plan share them.
+ */
+
+export interface ManualRecovery {
+  readonly vmid: number;
+  readonly type: GuestType;
+  /** The node that is off. */
+  readonly from: string;
+  /** The node on which it is typed. */
+  readonly to: string;
+  /** Ids of its replication jobs that are not disabled. */
+  readonly jobs: readonly string[];
+}
+
+/** This line prints the node and stops the chain if it is a member again, since its guests then run there. */
+export const notAMemberLine = (node: string): string => `! pvecm nodes | grep ' ${node}$'`;
+
+const pauseLine = (id: string): string => `pvesh set /cluster/replication/${id} --disable 1`;
+
+/** These lines do what the steps of keep-steps.ts do. `ha-manager` takes a bare vmid. */
+export function linesToKeep(
+  jobs: readonly string[],
+  holds: readonly HaHold[],
+  setup: HaSetup | undefined,
+): readonly string[] {
+  const ofHa = holds.flatMap(({ vmid, setting }) => haSwitchLine(String(vmid), setting, false, setup) ?? []);
+  return [...jobs.map(pauseLine), ...new Set(ofHa)];
+}
+
+/**
+ * Each line must run only if the one before it worked. Replication is disabled first: the job turns round with the
+ * guest, and would overwrite the newer disks of the old node about a minute after that returns (run on PVE 9.2).
+ */
+export function linesToStart({ vmid, type, from, to, jobs }: ManualRecovery): readonly string[] {
+  return [
+    notAMemberLine(from),
+    ...jobs.map(pauseLine),
+    ...(jobs.length > 0 ? [endReceiveLine([vmid])] : []),
+    moveConfigLine(type, vmid, from, to),
+    `${GUEST_TOOL[type]} start ${vmid}`,
+  ];
+}
+
+/**
+ * Turns the lines of these disks into notes, and leaves the snapshots alone. `qm set --delete` needs the guest's node, and
+ * keeps a missing disk as an unused one, which replication would still try to send (qemu-server 9.2, source).
+ */
+export function lineToSetDisksAside({ node, type, vmid }: GuestLocation, keys: readonly string[]): string {
+  const edits = keys.map((key) => `1,/^\\[/s/^${key}:/#${key}:/`);
+  return `sed -i '${edits.join(';')}' ${guestConfigFolder(node, type)}/${vmid}.conf`;
+}
+
+/**
+ * HA moves only the configuration, so these lines move it to where the disks are. HA notices `disabled` within 10 s.
+ * `keeping` are the lines that keep newer data on another node.
+ */
+export function linesToMoveInHa(
+  { type, vmid }: Pick<ManualRecovery, 'type' | 'vmid'>,
+  to: string,
+  keeping: readonly string[],
+): readonly string[] {
+  const set = `ha-manager set ${GUEST_NOUN[type]}:${vmid} --state`;
+  return [...keeping, `${set} disabled`, 'sleep 30', moveConfigLine(type, vmid, '*', to), `${set} started`];
+}
+
+/** These lines do the same for a stopped guest outside HA. */
+export const linesToMove: typeof linesToMoveInHa = ({ type, vmid }, to, keeping) => [
+  ...keeping,
+  moveConfigLine(type, vmid, '*', to),
+  `${GUEST_TOOL[type]} start ${vmid}`,
+];
+
+export interface ManualRestore extends ManualRecovery {
+  /** The storage of its backups. */
+  readonly backups: string;
+  readonly storage: string;
+}
+
+/**
+ * The backup is restored as a new guest, so that this can be tried again. Only then is the old configuration taken from
+ * the node that is off, which therefore does not start the guest a second time when it returns.
+ */
+export function linesToRestore({ vmid, type, from, to, jobs, backups, storage }: ManualRestore): readonly string[] {
+  const restore = type === 'lxc' ? 'pct restore $NEW $FILE' : 'qmrestore $FILE $NEW';
+  return [
+    notAMemberLine(from),
+    `NEW=$(pvesh get /cluster/nextid)`,
+    `FILE=$(pvesm list ${backups} --vmid ${vmid} | tail -n 1 | cut -d ' ' -f 1)`,
+    `${restore} --storage ${storage}`,
+    ...linesToStart({ vmid, type, from, to, jobs }).slice(1, -1),
+    `${GUEST_TOOL[type]} start $NEW`,
+  ];
+}
+
+/** After `&&` a shell waits for the next line, and runs it only if the one before it worked. */
+export function chainShellLines(lines: readonly string[]): readonly string[] {
+  return lines.map((line, index) => {
+    const indented = index === 0 ? line : `  ${line}`;
+    return index === lines.length - 1 ? indented : `${indented} &&`;
+  });
+}

@@ -1,0 +1,147 @@
+import type { Card, CardText } from '../../../src/core/chat/card.ts';
+import type { GuestType } from '../../../src/core/cluster/cluster.ts';
+import {
+  type ChangeCommand,
+  type CommandOption,
+  defineCommand,
+  type PlanPreview,
+} from '../../../src/core/commands/command.ts';
+import { POWER_GUEST } from '../../../src/core/operations/guest/power.ts';
+import { checksOldCopies, joinOldCopies } from '../../../src/core/operations/old-copies.ts';
+import { PRIVILEGES_IF_REPLICATED } from '../../../src/core/operations/privileges.ts';
+import type { Danger } from '../../../src/core/plans/dangers.ts';
+import type { Plan } from '../../../src/core/plans/plan.ts';
+import type { RunRecord } from '../../../src/core/plans/request.ts';
+import { GUEST_NOUN, GUEST_WORD } from '../../../src/core/pve/type-words.ts';
+import { describeUncheckedReceive, uncheckedReceiveLines } from '../../../src/core/pve/unfinished-receive.ts';
+import { cardText } from '../../../src/core/text/card-text.ts';
+import { verbatim } from '../../../src/core/text/parts.ts';
+import { sayOnce } from '../../../src/core/text/say-once.ts';
+import { previewCard, resultCard } from '../../cards/change-cards.ts';
+import { recoverByHand } from '../../operations/by-hand/guests.ts';
+import { ctOption, optional, seenOption, targetOption, vmOption } from '../../options/index.ts';
+import { previewHolds, resultWithOldCopies } from '../../replication/lost-changes/keep-cards.ts';
+import { uncheckedMoves, withReceiveWarning } from '../../replication/receives/receive.ts';
+import { planBackToDisks } from './back-to-disks.ts';
+import { adviceAfterGivingBack, failedStartCard, repairLines, unlockAdvice } from './not-started.ts';
+import { planRecovery, type RecoverIntent } from './plan.ts';
+
+/**
+ * `ct recover` and `vm recover` differ in names only. plan.ts starts a guest from its replica while its node is off, and
+ * back-to-disks.ts one whose node is up but lacks its disks.
+ */
+
+type RecoverOptions = {
+  readonly vmid: CommandOption<string>;
+  readonly seen: CommandOption<string | undefined>;
+  readonly target: CommandOption<string | undefined>;
+};
+
+const NO_PROOF = 'A failed ping is no proof';
+
+export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, RecoverIntent> {
+  const noun = GUEST_NOUN[type];
+  const [vmid, example] = type === 'lxc' ? [ctOption, '104'] : [vmOption, '200'];
+  return defineCommand<RecoverOptions, RecoverIntent>({
+    name: `${noun} recover`,
+    summary: `Start a ${GUEST_WORD[type]} on another node, when its own is off or lacks its disks`,
+    examples: [`${noun} recover ${example} ${seenOption.example ?? ''}`, `${noun} recover ${example}`],
+    options: {
+      vmid,
+      seen: optional(seenOption, `How you saw that its node is off, unless HA has fenced it. ${NO_PROOF}`),
+      target: optional({ ...targetOption, summary: 'Node to start it on; default: the one with the newest copy' }),
+    },
+    positional: ['vmid'],
+    action: `${noun}.recover`,
+    byHand: recoverByHand(type),
+    privileges: [...POWER_GUEST.privileges, ...PRIVILEGES_IF_REPLICATED],
+    risk: 'disruptive',
+    needsSsh: { verbs: ['guest.adopt', 'guest.rehome'] },
+    version: 1,
+    severalGuests: true,
+    replaces: ['recover', 'ct recover', 'vm recover'],
+    // That a node is off cannot be known ahead of time.
+    atSetTime: false,
+    buttonForm: async () => ({ title: 'Start elsewhere', required: ['seen'] }),
+    async plan(wanted, context) {
+      const guest = await context.reader.findGuest(wanted.vmid, type);
+      return (await planBackToDisks(guest, wanted, context)) ?? planRecovery(guest, wanted, context);
+    },
+    preview,
+    result: (plan, run) => withReceiveWarning(result(type, plan, run), [{ plan }]),
+    resultOfSeveral: (done) => withReceiveWarning(resultOfSeveral(done), done),
+    failedResult: failedStartCard,
+    progress: adviceAfterGivingBack,
+  });
+}
+
+function preview(plan: Plan<RecoverIntent>): PlanPreview {
+  const { from, to, lock, noDisksOn, obstacles, proof, replication: jobs, holds = [] } = plan.intent;
+  const lines: string[] = [];
+  const dangers: Danger[] = [];
+  if (noDisksOn) lines.push(`${noDisksOn} lacks the guest’s disks. Only its configuration is moved.`);
+  else
+    dangers.push({
+      code: 'destroys-data',
+      says: `${from} must be switched off. ${NO_PROOF}: if it still runs, guests run twice and damage their data.`,
+    });
+  if (lock !== null) {
+    lines.push(
+      `The guest will not be started: a backup had locked it when ${from} failed, and it has to be unlocked on ${to} first.`,
+    );
+  }
+  if (lock !== null || obstacles) {
+    const kept = jobs.length > 0 ? ` Its newer data on ${from} is kept.` : '';
+    const condition = lock === null ? 'If a start fails, that guest' : 'Until somebody starts it, the guest';
+    lines.push(`${condition} stays stopped on ${to}, also when ${from} returns.${kept}`);
+  }
+  const paused = `Replication stays disabled until somebody enables it, which keeps the newer data on ${from}.`;
+  const unchecked = uncheckedReceiveLines(uncheckedMoves(plan));
+  if (unchecked.length > 0)
+    dangers.push({ code: 'caution', says: `${describeUncheckedReceive(to)} The result has the line that ends it.` });
+  const ofHa = previewHolds(holds);
+  const age = plan.observations.find(({ label }) => label === `Disks on ${to}`);
+  const card = previewCard(plan, [...lines, ...ofHa.lines], {
+    summary: noDisksOn ? undefined : cardText`Why ${from} is off: ${verbatim(proof)}`,
+    dangers: [...dangers, ...ofHa.dangers],
+    facts: plan.observations.filter((fact) => fact !== age && fact.value !== proof),
+    details: jobs.length > 0 ? [paused, ...unchecked] : unchecked,
+  });
+  return { ...card, row: age && `${plan.target.id} ${plan.target.name} on ${to}: ${age.value}` };
+}
+
+function resultLines({ intent: { replication: jobs }, observations, risks }: Plan<RecoverIntent>): CardText[] {
+  const lines: CardText[] = risks
+    .filter(({ code }) => code === 'older-copy' || code === 'may-not-boot')
+    .map(({ says }) => says);
+  if (jobs.length > 0) lines.push('Replication stays disabled.');
+  return [...lines, ...observations.filter(({ isInResult }) => isInResult).map(({ value }) => `${value}.`)];
+}
+
+/** What the old node has, and what to do about it, is said once for all guests. */
+function resultOfSeveral(done: readonly { readonly plan: Plan<RecoverIntent>; readonly run: RunRecord }[]): Card {
+  const texts = done.flatMap(({ plan }) => resultLines(plan).map((says) => ({ guest: plan.target, says })));
+  const locked = done.filter(({ plan }) => plan.intent.lock !== null).map(({ plan }) => plan);
+  const lines = [
+    ...sayOnce(texts, done.length),
+    ...locked.flatMap((plan) => [unlockAdvice(plan), ...repairLines(plan)]),
+  ];
+  const run = joinOldCopies(done.filter(({ plan }) => checksOldCopies(plan)).map((one) => one.run));
+  const jobs = done.flatMap(({ plan }) => plan.intent.replication);
+  const holds = done.flatMap(({ plan }) => plan.intent.holds ?? []);
+  if (!run) return { title: '', tone: 'good', lines };
+  return resultWithOldCopies('', run, { lines, jobs, holds, hasTriedAll: true });
+}
+
+function result(type: GuestType, plan: Plan<RecoverIntent>, run: RunRecord): Card {
+  const { to, lock, replication: jobs, holds = [] } = plan.intent;
+  const { id, name } = plan.target;
+  const label = `${GUEST_NOUN[type].toUpperCase()} ${id} ${name}`.trim();
+  const lines = [...resultLines(plan), ...(lock === null ? [] : repairLines(plan))];
+  const cardWith = (title: string, next?: CardText) =>
+    checksOldCopies(plan)
+      ? resultWithOldCopies(title, run, { lines, jobs, holds, hasTriedAll: true, next })
+      : resultCard(title, run, next ? [...lines, next] : lines);
+  if (lock === null) return cardWith(`${label} runs on ${to}`);
+  return { ...cardWith(`NOT started yet: ${label} belongs to ${to} now`, unlockAdvice(plan)), tone: 'warning' };
+}

@@ -1,0 +1,208 @@
+import { toSeconds } from '../../../src/core/basics/time-units.ts';
+import type { Fact } from '../../../src/core/chat/card.ts';
+import type { Guest, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
+import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
+import { Failed, fail, refusingAs, throwRefusal } from '../../../src/core/failure.ts';
+import { startStep } from '../../../src/core/operations/guest/power.ts';
+import { nodeProgramStep, nodeProgramUndo } from '../../../src/core/operations/node-verb.ts';
+import { thenCheckOldCopies } from '../../../src/core/operations/old-copies.ts';
+import { switchReplicationStep } from '../../../src/core/operations/replication.ts';
+import type { NodeCall, PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
+import { formatAge, formatClockTime, listAtMost } from '../../../src/core/text/format.ts';
+import { nodeCall } from '../../../src/core/verbs/call.ts';
+import { involve } from '../../../src/core/waiting/bystanders.ts';
+import { guestTarget } from '../../cards/change-cards.ts';
+import { type HaHold, pauseStep } from '../../replication/lost-changes/keep-steps.ts';
+import { planReceiveEnd } from '../../replication/receives/receive.ts';
+import { setupOfLostGuest } from './guest-config.ts';
+import {
+  type NodeSeenOff,
+  requireNodeUnreachable,
+  requireNotManagedByHa,
+  requireProofNodeIsOff,
+  requireQuorum,
+} from './proof.ts';
+import { chooseCopy, type GuestReplica } from './replicas.ts';
+import { planAroundObstacles, type StartObstacles } from './start-obstacles.ts';
+
+/** `recover` disables a guest's replication, to keep the failed node's newer data, and starts it from its replica. */
+
+export interface RecoveryRequest {
+  readonly vmid: string;
+  readonly seen?: string;
+  readonly target?: string;
+}
+
+export type RecoverIntent = NodeSeenOff & {
+  readonly to: string;
+  /** The guest is on this node, which lacks its disks. `from` then names the nodes that may have newer data. */
+  readonly noDisksOn?: string;
+  /** The line of the card that says why the old node is surely off. */
+  readonly proof: string;
+  /** When its disks were replicated there, in epoch seconds. It is null when they are on shared storage. */
+  readonly copy: number | null;
+  /** The ids of its replication jobs, all of which are disabled afterwards. */
+  readonly replication: readonly string[];
+  /** The settings of HA that would take the guest to its newer data. It is missing if there are none. */
+  readonly holds?: readonly HaHold[];
+  /** The lock that the guest had when its node failed. A locked guest is not started. */
+  readonly lock: string | null;
+  /** With these, a guest whose start fails stays on its new node, since only there can its settings be changed. */
+  readonly obstacles?: StartObstacles;
+};
+
+export async function planRecovery(
+  guest: Guest,
+  wanted: RecoveryRequest,
+  context: PlanContext<RecoverIntent>,
+): Promise<PlanBody<RecoverIntent>> {
+  const { reader, everything } = context;
+  const { node: from, vmid } = guest;
+  const label = guestLabel(guest);
+  const what = `${label} was not started on another node`;
+  const nodes = await everything.nodes();
+  const membership = await reader.membership();
+  return refusingAs(what, async () => {
+    const guards = [
+      await requireQuorum(membership, from, context),
+      await requireNodeUnreachable(guest, context),
+      await leavingOutOfSeveral(context, () => requireNotManagedByHa(guest, context)),
+    ];
+    const jobs = (await everything.replicationJobs()).filter((job) => job.guest === vmid);
+    const { copy, newer, lock } = await leavingOutOfSeveral(context, async () => {
+      assertNoJobBeingRemoved(jobs, from);
+      const chosen = await chooseCopy(guest, wanted.target, jobs, nodes, context);
+      return { ...chosen, lock: requireHarmlessLock(chosen.copy, guest) };
+    });
+    const to = copy.node;
+    involve([to]);
+    const { since, ...proven } = await requireProofNodeIsOff(guest, wanted.seen, context);
+    const whileOff = { node: from, since };
+    const takeOver = takeOverStep(guest, to, context);
+    await rehearseTakeOver(takeOver, from, context);
+    const { obstacles, ...around } = await planAroundObstacles(guest, copy, context);
+    const kept = jobs.length > 0 ? ` Its replication stays disabled, which keeps its newer data on ${from}.` : '';
+    const stays = obstacles && { sparesRest: `${label} stays on ${to}, also when ${from} returns.${kept}` };
+    const replication = jobs.map(({ id }) => id).sort();
+    const steps = jobs.filter(({ disabled }) => !disabled).map((job) => pauseUnlessGivenUp(job, guest, to));
+    const endReceive = copy.taken === undefined ? [] : await planReceiveEnd(guest, to, context);
+    steps.push(...[...endReceive, takeOver, ...around.steps].map((step) => ({ ...step, whileOff })));
+    if (lock === null) steps.push({ ...startStep({ ...guest, node: to }), whileOff, ...stays });
+    return {
+      refusal: what,
+      target: guestTarget(guest, { identity: setupOfLostGuest(copy.guest).mac }),
+      title: `Start ${label} on ${to} instead of ${from}`,
+      intent: { from, to, ...proven, copy: copy.taken ?? null, replication, lock, obstacles },
+      guards: [...guards, `copy:${to}`],
+      observations: [
+        { label: `Why ${from} is off`, value: proven.proof, stands: 'in-summary' },
+        { label: `Disks on ${to}`, value: describeCopyAge(copy, context) },
+        ...lostSnapshotFacts(copy),
+      ],
+      risks: [...lostChangesDangers(copy, from, context), ...newer, ...around.dangers],
+      steps: thenCheckOldCopies(steps, jobs.length > 0 ? [from] : [], [vmid]),
+    };
+  });
+}
+
+/** An obstacle of one guest must not keep the others down. It is left out, and its line of the plan has the way on. */
+export async function leavingOutOfSeveral<T>({ joint }: PlanContext, check: () => Promise<T>): Promise<T> {
+  try {
+    return await check();
+  } catch (error) {
+    if (!joint || !(error instanceof Failed)) throw error;
+    const { kind, needless, what, why, next, otherwise = cardText`Next: ${next}` } = error.failure;
+    if (kind !== 'conflict' || needless) throw error;
+    return fail(kind, { what, why: cardText`${why}. ${otherwise}`, next: '', sparesOthers: true }, error);
+  }
+}
+
+/**
+ * Such a job turns round with the guest as well, runs even if disabled, and deletes the disks of its target: those with the
+ * newest data, as soon as their node is back (pve-guest-common 6.0, source).
+ */
+export function assertNoJobBeingRemoved(jobs: readonly ReplicationJob[], from: string): void {
+  const job = jobs.find(({ removing }) => removing);
+  if (!job) return;
+  throwRefusal('conflict', {
+    why: `Replication ${job.id} is being removed. Once the guest runs elsewhere, that deletes its newest data on ${from}`,
+    next: cardText`remove only the job and keep all disks, on a node that is up: ${asCode(`pvesr delete ${job.id} --force 1`)}, then ask again`,
+  });
+}
+
+/**
+ * The task that held the lock ended with its node. A backup leaves the disks whole; other locks need a person's check.
+ */
+function requireHarmlessLock({ guest }: GuestReplica, { node: from }: Guest): string | null {
+  const { lock } = guest.config;
+  if (lock === undefined || lock === 'backup') return lock ?? null;
+  return throwRefusal('conflict', {
+    why: `The guest is locked (${lock}), so a change to its disks may be unfinished`,
+    next: cardText`bring ${from} back; if that is impossible, restore its last backup: ${asCode('{root}backup list')}`,
+    needs: [from],
+    otherwise: cardText`You can restore its last backup: ${asCode('{root}backup list')}`,
+  });
+}
+
+/** The node checks once more: it asks the old one and the guest's own address. It may advise reconnecting the old one. */
+async function rehearseTakeOver({ call }: PlannedStep, from: string, { nodes }: PlanContext): Promise<void> {
+  try {
+    await nodes.dryRun(call as NodeCall);
+  } catch (error) {
+    if (!(error instanceof Failed) || error.failure.kind !== 'conflict') throw error;
+    const otherwise = `Make sure that ${from} is switched off, then ask again.`;
+    throw new Failed({ ...error.failure, needs: [from], otherwise }, { cause: error });
+  }
+}
+
+/** A guest that is back on its node, and has never run elsewhere, has no lost changes that its replication could delete. */
+function pauseUnlessGivenUp(job: ReplicationJob, { node, type, vmid }: Guest, to: string): PlannedStep {
+  const { says, call, probe } = switchReplicationStep(job.id, false);
+  const ifAtHome = { home: { node, type, vmid }, elsewhere: to };
+  return { ...pauseStep(job, node), undo: [{ says, call, probe, needsMarker: false, ifAtHome }] };
+}
+
+function takeOverStep({ vmid, type, name, node: from }: Guest, to: string, { reader }: PlanContext): PlannedStep {
+  const place = { cluster: reader.name, node: to };
+  const label = guestLabel({ type, vmid, name });
+  return nodeProgramStep(nodeCall(place, 'guest.adopt', { vmid, type, from }), {
+    name: 'take',
+    says: `Moving the configuration of ${label} from ${from} to ${to}`,
+    // The node refuses this once anything was written there: then two states exist, and a person decides.
+    undo: [
+      nodeProgramUndo(nodeCall(place, 'guest.return', { vmid, type, to: from }), `Giving ${label} back to ${from}`),
+    ],
+  });
+}
+
+export function describeCopyAge({ taken }: Pick<GuestReplica, 'taken'>, { clock: { now }, zone }: PlanContext): string {
+  if (taken === undefined) return 'on shared storage, nothing is missing';
+  return `replicated at ${formatClockTime(taken, zone, now())}, ${formatAge(Math.max(0, toSeconds(now()) - taken))} ago`;
+}
+
+export function lostSnapshotFacts({ node, lostSnapshots }: Pick<GuestReplica, 'node' | 'lostSnapshots'>): Fact[] {
+  if (lostSnapshots.length === 0) return [];
+  const value = `No rollback is possible on ${node} to snapshots that exist only in the configuration: ${listAtMost(lostSnapshots, 5)}`;
+  return [{ label: 'Not replicated', value, isInResult: true }];
+}
+
+export function lostChangesDangers(
+  { taken, node, uneven }: Pick<GuestReplica, 'taken' | 'node' | 'uneven'>,
+  from: string,
+  { joint, zone }: PlanContext,
+): readonly PlanDanger[] {
+  if (taken === undefined) return [];
+  // Several guests share one warning, and each has its time in its row.
+  const time = joint ? 'the last replication' : formatClockTime(taken, zone);
+  const says = `Data written after ${time} is missing on ${node}. Only ${from} may still have it.`;
+  const risks: PlanDanger[] = [{ code: 'older-copy', says }];
+  if (uneven) {
+    risks.push({
+      code: 'uneven-copy',
+      says: `The disks on ${node} were copied at different times: a database that uses several of them may be damaged.`,
+    });
+  }
+  return risks;
+}

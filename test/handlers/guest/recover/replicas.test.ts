@@ -1,0 +1,72 @@
+import { expect, test } from 'vitest';
+import { readReplicaOn } from '../../../../handlers/guest/recover/replicas.ts';
+import { planContext, planOf, refusalOf } from '../../../support/commands/call-command.ts';
+import { withNodesOff } from '../../../support/commands/fake-cluster-reader.ts';
+import { nodesAllowing, zfsOf, zfsSnapshot } from '../../../support/commands/fake-nodes.ts';
+import { api } from '../../ha/managed-guests.ts';
+import { nodesWithReplicas, withOvh3Off } from './replicated-guests.ts';
+
+test.each([
+  ['order=scsi0', true],
+  ['order=scsi1', false],
+  [undefined, false],
+])('with the boot order %s, setting the missing scsi1 aside is offered: %s', async (boot, isOffered) => {
+  const world = api();
+  const vm = world.guests.find(({ type }) => type === 'qemu')!;
+  const disk = `vm-${vm.vmid}-disk`;
+  const config = { scsi0: `local-zfs:${disk}-0`, scsi1: `local-zfs:${disk}-1`, ...(boot && { boot }) };
+  const nodes = {
+    ...nodesAllowing('guest.adopt'),
+    lostGuest: async () => ({ quorate: true, member: false, config }),
+    zfsSnapshots: async () => zfsOf([zfsSnapshot('__replicate_1-0_1__', 1, { volume: `${disk}-0` })], vm.vmid),
+  };
+  const refusal = await refusalOf('vm recover', { vmid: `${vm.vmid}` }, withNodesOff(world, vm.node), {
+    nodes: { ...nodes, has: (name: string) => name !== vm.node },
+  });
+  expect(refusal.why).toContain('lacks scsi1');
+  expect(String(refusal.next).includes('sed -i')).toBe(isOffered);
+});
+
+test('a disk with another guest’s number needs no replica if the node’s storage lists it', async () => {
+  const world = api();
+  const vm = world.guests.find(({ type }) => type === 'qemu')!;
+  const [own, foreign] = [`vm-${vm.vmid}-disk-0`, 'local-zfs:vm-9999-pvc-8f3c'];
+  const config = { boot: 'order=scsi0', scsi0: `local-zfs:${own}`, scsi1: foreign };
+  const missingWith = async (volids: string[]) => {
+    const context = planContext(world, {
+      nodes: {
+        ...nodesAllowing('guest.adopt'),
+        lostGuest: async () => ({ quorate: true, member: false, config }),
+        zfsSnapshots: async () => zfsOf([zfsSnapshot('__replicate_1-0_1__', 1, { volume: own })], vm.vmid),
+      },
+    });
+    const everything = { ...context.everything, contents: async () => volids.map((volid) => ({ volid }) as never) };
+    return (await readReplicaOn('ovh1', { vmid: vm.vmid } as never, { ...context, everything })).missing;
+  };
+  expect(await missingWith([foreign])).toEqual([]);
+  expect(await missingWith(['local-zfs:vm-9999-pvc-0000'])).toEqual(['scsi1']);
+});
+
+test.each([
+  ['no node', [], 'ovh4', []],
+  ['every node', ['ovh1', 'ovh2', 'ovh4'], 'ovh4', []],
+  ['the node with the newest copy', ['ovh4'], 'ovh1', []],
+  [
+    'each node with a copy',
+    ['ovh1', 'ovh4'],
+    'ovh4',
+    ['ovh4 has an ARM processor, so a guest made for x86-64 cannot start there.'],
+  ],
+])(
+  'a recovery is planned where %s is ARM, and warns only of an ARM node in a mixed cluster',
+  async (_name, arm, to, doubts) => {
+    const world = withOvh3Off();
+    world.nodes = world.nodes.map((node) =>
+      node.online ? { ...node, architecture: arm.some((name) => name === node.name) ? 'aarch64' : 'x86_64' } : node,
+    );
+    const given = { vmid: '200', seen: 'its power light is dark' };
+    const { intent, risks } = await planOf('vm recover', given, world, { nodes: nodesWithReplicas() });
+    expect(intent['to']).toBe(to);
+    expect(risks.filter(({ code }) => code === 'may-not-start').map(({ says }) => says)).toEqual(doubts);
+  },
+);
