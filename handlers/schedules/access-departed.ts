@@ -33,7 +33,7 @@ const RETRY_AFTER_MS = toMs(6 * HOUR);
 
 async function run(context: ScheduleContext): Promise<void> {
   const { clock } = context;
-  const recalled = memorySchema.safeParse(await context.recall()).data ?? {};
+  const recalled = (await context.recall(memorySchema)) ?? {};
   const memory: typeof recalled = {};
   for (const { person, at } of await context.departures()) {
     const ending: Grant[] = [];

@@ -71,7 +71,7 @@ async function run(context: ScheduleContext): Promise<'postponed' | undefined> {
   if (open.some(({ state }) => RUNNABLE_STATES.includes(state))) return 'postponed';
 
   const now = clock.now();
-  const { since, refusals: earlier } = scheduleMemorySchema.safeParse(await context.recall()).data ?? {
+  const { since, refusals: earlier } = (await context.recall(scheduleMemorySchema)) ?? {
     since: now,
     refusals: [],
   };

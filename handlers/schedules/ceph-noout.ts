@@ -29,7 +29,7 @@ const RETRY_AFTER_MS = toMs(30 * MINUTE);
 async function run(context: ScheduleContext): Promise<void> {
   const { clock, cluster, kept, reader } = context;
   const noout = await readNooutRecord(kept, cluster);
-  const memory = memorySchema.safeParse(await context.recall()).data;
+  const memory = await context.recall(memorySchema);
   if (memory && memory.until !== noout?.until) {
     await context.postNotice(resolvedNotice(memory.until, noout, context));
     await context.remember(null);

@@ -57,7 +57,7 @@ const RETRY_AFTER_MS = toMs(6 * HOUR);
 
 async function run(context: ScheduleContext): Promise<void> {
   const { kept, clock, cluster } = context;
-  const memory = keyDriftMemorySchema.safeParse(await context.recall()).data ?? { told: {}, unsure: {} };
+  const memory = (await context.recall(keyDriftMemorySchema)) ?? { told: {}, unsure: {} };
   const all = await readRecords(kept, GRANT_RECORDS, grantSchema);
   const here = all.filter((grant) => grant.cluster === cluster && isGrantActive(grant, clock.now()));
   const check = new KeyCheck(context, memory, await context.people());

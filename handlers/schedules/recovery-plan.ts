@@ -40,7 +40,7 @@ const memorySchema = z.strictObject({
 
 async function run(context: ScheduleContext): Promise<void> {
   const { clock, cluster, recall, reader, remember, postNotice, zone } = context;
-  const memory = memorySchema.safeParse(await recall()).data;
+  const memory = await recall(memorySchema);
   const now = clock.now();
   const ageMs = now - (memory?.at ?? 0);
   if ((await reader.nodes()).length === 1) {

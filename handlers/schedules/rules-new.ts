@@ -58,7 +58,7 @@ interface Subject {
 async function run(context: ScheduleContext): Promise<void> {
   const { clock, recall, remember, postNotice } = context;
   const now = clock.now();
-  const memory = memorySchema.safeParse(await recall()).data;
+  const memory = await recall(memorySchema);
   // Without a rule no guest needs to be read, once the messages about earlier rules are closed.
   const { rules } = context.defaults;
   const readsGuests = hasPostedGuestRules(context.defaults) || !!memory?.told.length;

@@ -22,7 +22,7 @@ export class ReceiveAttempts {
 
   /** What is no longer current is forgotten. */
   static async recall(context: ScheduleContext, isCurrent: (key: string) => boolean): Promise<ReceiveAttempts> {
-    const stored = storedAttempts.safeParse(await context.recall()).data ?? {};
+    const stored = (await context.recall(storedAttempts)) ?? {};
     const locks = (await context.requests(OPEN_REQUEST_STATES)).flatMap(({ plan }) => plan.locks);
     const attempts = new ReceiveAttempts(context, locks);
     for (const [key, value] of Object.entries(stored)) {

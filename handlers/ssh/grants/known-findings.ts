@@ -42,8 +42,8 @@ const FINDING_ID = /^([^/]+)\/(\w+)\/(?:\d+ (\S+): )?(?:.*?(SHA256:\S+)(?: [\w-]
 
 /** Lists what the checks found on disks and jump hosts, of all guests. `place` is a vmid, or a jump account. */
 export async function readDiskFindings({ recall }: Pick<ReadContext, 'recall'>) {
-  const nightly = accessCheckMemorySchema.safeParse(await recall(ACCESS_CHECK_SCHEDULE)).data;
-  const starts = Object.values(afterStartSchema.safeParse(await recall('access-after-start')).data ?? {});
+  const nightly = await recall(accessCheckMemorySchema, ACCESS_CHECK_SCHEDULE);
+  const starts = Object.values((await recall(afterStartSchema, 'access-after-start')) ?? {});
   const ids = new Set([...(nightly?.known ?? []), ...starts.flatMap(({ card }) => card?.ids ?? [])]);
   const findings = [...ids].flatMap((id) => {
     const [, place, kind = '', user, fingerprint, comment] = FINDING_ID.exec(id) ?? [];
@@ -54,7 +54,7 @@ export async function readDiskFindings({ recall }: Pick<ReadContext, 'recall'>) 
 
 /** Returns a function that says why somebody should look at a grant. */
 export async function readGrantMarks({ recall, records, hasLeft, clock, zone }: ReadContext) {
-  const github = keyDriftMemorySchema.safeParse(await recall('key-drift')).data;
+  const github = await recall(keyDriftMemorySchema, 'key-drift');
   const open = await records.requests({ states: OPEN_REQUEST_STATES });
   const removals = open.filter(({ action }) => action === 'ssh.revoke' || action === 'person.remove');
   const when = (at: number) => formatDayNear(at, clock.now(), zone);

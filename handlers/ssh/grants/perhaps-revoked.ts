@@ -25,8 +25,8 @@ export async function intactGrants(
 ): Promise<IntactGrants | undefined> {
   const after = context.storeDoubt?.until;
   if (after === undefined) return undefined;
-  const memory = z.object({ intact: intactGrantsSchema }).safeParse(await context.recall(ACCESS_CHECK_SCHEDULE)).data;
-  const earlier = memory?.intact.after === after ? memory.intact.keys : [];
+  const memory = await context.recall(z.object({ intact: intactGrantsSchema.optional() }), ACCESS_CHECK_SCHEDULE);
+  const earlier = memory?.intact?.after === after ? memory.intact.keys : [];
   return { after, keys: [...new Set([...earlier, ...found.map(keyOf)])] };
 }
 

@@ -29,7 +29,7 @@ import { fail } from '../../core/failure.ts';
 import { redactHiddenGuestsInJson } from '../../core/people/guest-visibility.ts';
 import type { Person } from '../../core/people/person.ts';
 import type { PolicyResource } from '../../core/people/policy.ts';
-import { readScheduleMemory } from '../../core/store/json-setting.ts';
+import { readScheduleMemory } from '../../core/store/schedule-memory.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { WAS_NOT_RUN } from '../../core/text/common-words.ts';
 import { inSlices } from '../../core/waiting/slices.ts';
@@ -238,7 +238,8 @@ export class HandlerContexts {
       findPerson: personFinder(people, kept, place.platform, person.id),
       resolvePerson: personResolver(people, store, place.platform),
       hasLeft: (id) => people.hasLeftEveryChat(id),
-      recall: (schedule) => readScheduleMemory(store, requireCluster().name, schedule),
+      recall: (schema, schedule) =>
+        readScheduleMemory(this.#parts, { cluster: requireCluster().name, schedule }, schema),
       people: () => listKnownPeople(people, kept),
       defaults: planning.defaults(cluster ?? [...clusters.keys()][0] ?? ''),
     };

@@ -9,10 +9,3 @@ export async function readJsonSetting<T>(store: Pick<Store, 'setting'>, key: str
 /** Names the setting in which a schedule keeps something about a cluster. */
 export const scheduleSetting = (cluster: string, schedule: string, slot: string): string =>
   `automation/${cluster}/${schedule}/${slot}`;
-
-/** Reads what a schedule remembers about a cluster. Its owner knows the shape, and checks it. */
-export const readScheduleMemory = (
-  store: Pick<Store, 'setting'>,
-  cluster: string,
-  schedule: string,
-): Promise<unknown> => readJsonSetting(store, scheduleSetting(cluster, schedule, 'kept'));

@@ -6,6 +6,7 @@ import { BOT, defaults } from '../../support/commands/call-command.ts';
 import { type FakeWorld, fakeView, fourNodes, NOW, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 import { report, trouble } from '../../support/commands/fake-systems.ts';
+import { recalling } from '../../support/commands/recalling.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
@@ -49,7 +50,7 @@ async function after(ms: number): Promise<readonly Notice[]> {
     endedRequests: async () => [],
     departures: async () => [],
     isReadOnly: false,
-    recall: async () => kept,
+    recall: recalling(() => kept),
     async remember(value) {
       kept = JSON.parse(JSON.stringify(value));
     },

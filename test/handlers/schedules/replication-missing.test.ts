@@ -4,6 +4,7 @@ import type { Notice, ScheduleContext } from '../../../src/core/commands/schedul
 import type { Json } from '../../../src/core/plans/plan.ts';
 import { defaults } from '../../support/commands/call-command.ts';
 import { type FakeWorld, fakeView, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { recalling } from '../../support/commands/recalling.ts';
 import { ha, onZfs } from '../replication/status/sample-copies.ts';
 
 /** Sunday 15 November, 14:02 in Paris. */
@@ -12,7 +13,7 @@ const looks = async (four: FakeWorld, at: number, memory: { value?: Json }, read
   const context = {
     ...{ cluster: 'off', root: '/pve ', zone: 'Europe/Paris', defaults, reader },
     clock: { now: () => at, wait: async () => undefined },
-    recall: async () => memory.value,
+    recall: recalling(() => memory.value),
     remember: async (value: Json) => void Object.assign(memory, { value }),
     postNotice: async (notice: Notice) => void notices.push(notice),
   } as unknown as ScheduleContext;

@@ -7,6 +7,7 @@ import { HOUR } from '../../integration/ssh-access/ssh-access.ts';
 import { BOT, planOf } from '../../support/commands/call-command.ts';
 import { type FakeWorld, fakeView, job, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import { recalling } from '../../support/commands/recalling.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { moment } from '../../support/setup/time.ts';
 import { everyone, PARIS, scheduledSnapshot, withScheduledGuests } from '../snapshot/schedule/scheduled-guests.ts';
@@ -88,7 +89,7 @@ describe('snapshot keep on its schedule', () => {
     const world = withScheduledGuests(3);
     world.jobs = [job('300-0', world.guests[0]!.node, 'ovh3')];
     const { context, notices } = around(world, true);
-    let memory: Awaited<ReturnType<ScheduleContext['recall']>>;
+    let memory: unknown;
     let now = NOW;
     const clock = { ...context.clock, now: () => now };
     const round = async (expired: number, unable: number[], hoursLater = 0.01) => {
@@ -100,7 +101,7 @@ describe('snapshot keep on its schedule', () => {
       const remember = async (value: typeof memory) => {
         memory = value;
       };
-      await automation.run({ ...context, clock, reader: fakeView(world), recall: async () => memory, remember });
+      await automation.run({ ...context, clock, reader: fakeView(world), recall: recalling(() => memory), remember });
       return notices.at(-1)!;
     };
     const first = await round(2, [301]);

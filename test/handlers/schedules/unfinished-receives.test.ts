@@ -3,6 +3,7 @@ import { unfinishedReceives } from '../../../handlers/schedules/unfinished-recei
 import type { ScheduleContext } from '../../../src/core/commands/schedule.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { receiveLock } from '../../../src/core/plans/lock-names.ts';
+import { recalling } from '../../support/commands/recalling.ts';
 
 /** Monitoring has lost pve1, which was sending the HA guest 103 to pve2. */
 const USUAL = {
@@ -32,7 +33,7 @@ async function requestsIf(differences: Partial<typeof USUAL>) {
     cluster: 'off',
     clock: { now: () => (1000 + silentFor) * 1000 },
     lostNodes: [{ node: 'pve1', aliveAt: 1000, alert: 'a1' }],
-    recall: async () => memory,
+    recall: recalling(() => memory),
     async remember(value: unknown) {
       memory = value;
     },

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { z } from 'zod';
 import type { ScheduleContext } from '../../../src/core/commands/schedule.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
@@ -154,7 +155,7 @@ test('a schedule sees what it may see, knows who is linked, and remembers what i
   morning.does = async (context) => {
     heard['guests'] = (await context.reader.guests()).length;
     heard['people'] = await context.people();
-    heard['kept'] = await context.recall();
+    heard['kept'] = await context.recall(z.unknown());
     heard['open'] = (await context.requests(['waiting'])).map(({ command }: RequestRecord) => command);
     await context.remember({ seen: 1 });
   };

@@ -37,6 +37,7 @@ import { noteText } from '../platforms/garbled-text.ts';
 import { type FakeWorld, fakeView, NOW } from './fake-cluster-reader.ts';
 import { fakeNodes } from './fake-nodes.ts';
 import { goldenJson } from './golden.ts';
+import { recalling } from './recalling.ts';
 
 /** Where the bot of these tests runs. */
 export const BOT: BotLocation = {
@@ -240,7 +241,7 @@ export function planContext(world: FakeWorld, around: Around = {}): PlanContext 
     clusters: [{ name: world.name, reader: fakeView(world, around.sees), nodes: around.nodes ?? fakeNodes([]) }],
     inCluster: () => ({
       defaults: around.defaults ?? defaults,
-      recall: async (schedule) => around.memories?.[schedule],
+      recall: recalling((schedule = '') => around.memories?.[schedule]),
     }),
   };
 }
@@ -313,7 +314,7 @@ export async function answerOf(
     menu: async () => around.menu ?? menuOf(commands),
     seesAllGuests: async () => true,
     hasLeft: () => false,
-    recall: async (schedule) => around.memories?.[schedule],
+    recall: recalling((schedule = '') => around.memories?.[schedule]),
     mayRun: (command) => (around.menu ?? menuOf(commands)).some(({ name }) => name === command),
     may: around.may ?? (() => true),
     verdictFor: async () => ({ answer: 'allowed', needs: [], policies: [], why: '' }),

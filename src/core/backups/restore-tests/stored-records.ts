@@ -1,7 +1,9 @@
 import { z } from 'zod';
 import { cachePerObject } from '../../basics/cache-per-object.ts';
 import { MINUTE, toMs } from '../../basics/time-units.ts';
-import { readJsonSetting, readScheduleMemory } from '../../store/json-setting.ts';
+import type { Log } from '../../log.ts';
+import { readJsonSetting } from '../../store/json-setting.ts';
+import { readScheduleMemory } from '../../store/schedule-memory.ts';
 import type { Store } from '../../store/store.ts';
 import { KeyedQueue } from '../../waiting/keyed-queue.ts';
 import { type BackupTests, recordSchema, scheduleMemorySchema, type TestRecord, withTest } from './records.ts';
@@ -24,12 +26,12 @@ export interface TestRecordParts {
 }
 
 export async function readBackupTests(
-  parts: TestRecordParts,
+  parts: TestRecordParts & { readonly log: Pick<Log, 'warn'> },
   cluster: string,
   isScheduled: boolean,
 ): Promise<BackupTests> {
-  const memory = isScheduled && (await readScheduleMemory(parts.store, cluster, TEST_SCHEDULE));
-  const refusals = scheduleMemorySchema.safeParse(memory).data?.refusals ?? [];
+  const place = { cluster, schedule: TEST_SCHEDULE };
+  const refusals = (isScheduled && (await readScheduleMemory(parts, place, scheduleMemorySchema))?.refusals) || [];
   return { isScheduled, records: await loadTestRecords(parts, cluster), refusals };
 }
 

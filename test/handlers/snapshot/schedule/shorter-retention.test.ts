@@ -7,6 +7,7 @@ import type { Json } from '../../../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../../../src/core/plans/request.ts';
 import { defaults, planOf } from '../../../support/commands/call-command.ts';
 import { fakeView, fourNodes, NOW } from '../../../support/commands/fake-cluster-reader.ts';
+import { recalling } from '../../../support/commands/recalling.ts';
 
 /** Somebody shortens a retention in the config: nothing may be deleted before they have seen what goes. */
 
@@ -44,7 +45,7 @@ function home() {
         reader: Object.assign(fakeView(fake), look.fails ? { snapshots: notSeen } : {}),
         defaults: rulesOf(monthly),
         requests: async () => [],
-        recall: async () => memory,
+        recall: recalling(() => memory),
         remember: async (value: Json) => {
           memory = value;
         },

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { describeSignOfAccess, readSignsOfAccess } from '../../../../handlers/ssh/accounts/unrecorded-access.ts';
 import { accessFinding } from '../../../../handlers/ssh/grants/compare.ts';
+import { recalling } from '../../../support/commands/recalling.ts';
 
 const DAY = 86_400_000;
 const NOW = 1000 * DAY;
@@ -29,7 +30,7 @@ test.each<[string, boolean, Given]>([
   ['in a guest that the check has read only before', true, { storeDoubt: olderStore(2), memory: read(3, 150) }],
 ])('access without a grant is suspected: %s', async (_name, expected, given) => {
   const { memory, storeDoubt, longest = 90 * 86_400, template = false } = given;
-  const recall = async (schedule: string) => (schedule === 'access-reconcile' ? memory : undefined);
+  const recall = recalling((schedule) => (schedule === 'access-reconcile' ? memory : undefined));
   const context = { clock: { now: () => NOW }, storeDoubt, inCluster: () => ({ defaults: { ssh: { longest } }, recall }) };
   const signs = await readSignsOfAccess(new Set(['SHA256:theirs']), 'home', context as never);
   expect(describeSignOfAccess(signs, { vmid: 150, template }) !== undefined).toBe(expected);
