@@ -3,7 +3,7 @@ import { toMs } from '../../src/core/basics/time-units.ts';
 import { vmidsOfBackupJob } from './api/backup.ts';
 import { configFileText } from './api/file-restore.ts';
 import { firstFreeSecond, nameArchive } from './api/vzdump.ts';
-import { openingError, readingError } from './cluster/backups.ts';
+import { listedSize, openingError, readingError } from './cluster/backups.ts';
 import { nowInSeconds } from './cluster/clock.ts';
 import type { SimulatedGuest, SimulatedVolume } from './cluster/state.ts';
 import { configuredGuestName, type World } from './cluster/world.ts';
@@ -38,7 +38,12 @@ export class BackupControls {
     if (!storage) throw new Error(`this world has no storage ${storageId}`);
     const ctime = firstFreeSecond(world, guest, at ?? nowInSeconds(world.clock));
     const { volid, format } = nameArchive(world, storage, guest, toMs(ctime), 'zstd');
-    const contents = { size: GIB, used: GIB / 64, notes: configuredGuestName(guest), config: configFileText(guest) };
+    const contents = {
+      size: listedSize(guest, format, GIB),
+      used: GIB / 64,
+      notes: configuredGuestName(guest),
+      config: configFileText(guest),
+    };
     const backup: SimulatedVolume = {
       volid,
       storage: storageId,

@@ -61,6 +61,11 @@ const powerStatus = (guest: SimulatedGuest) => (guest.running ? 'running' : 'sto
 const hasRootfs = (guest: SimulatedGuest) => guest.kind === 'lxc' && guest.config.rootfs !== undefined;
 const lockAndTags = (guest: SimulatedGuest) => ({ lock: guest.lock, tags: guest.config.tags });
 
+function isCutOff({ config, hasAllLinksUp }: SimulatedGuest): boolean {
+  const cards = Object.entries(config).filter(([key]) => /^net\d+$/.test(key));
+  return !hasAllLinksUp && cards.length > 0 && cards.every(([, line]) => `${line}`.includes('link_down=1'));
+}
+
 function usageOf(guest: SimulatedGuest, now: number) {
   const maxmem = Number(guest.config.memory ?? 512) * MIB;
   const stopped = {
@@ -86,8 +91,8 @@ function usageOf(guest: SimulatedGuest, now: number) {
     mem: Math.floor(maxmem / 4),
     diskread: half(disk),
     diskwrite: half(disk),
-    netin: 1462 + half(network),
-    netout: 936 + half(network),
+    netin: isCutOff(guest) ? 0 : 1462 + half(network),
+    netout: isCutOff(guest) ? 0 : 936 + half(network),
     uptime,
   };
 }

@@ -101,7 +101,10 @@ export async function startGuest(context: PowerContext, guest: SimulatedGuest, r
   guest.startedAt = context.world.clock.now();
   if (guest.hangsAtBoot) hangVm(guest);
   recordPowerChange(context, 'start', guest, run);
+  // Proxmox takes a VM's links down only after QEMU has begun to run, so a task that fails here leaves them up.
+  if (guest.kind === 'qemu') guest.hasAllLinksUp = true;
   await run.pass(0.2, 'started');
+  delete guest.hasAllLinksUp;
 }
 
 export const startGuestAsCaller = (call: RouteCall, guest: SimulatedGuest, run: TaskRun): Promise<void> =>

@@ -163,7 +163,7 @@ async function restoreFromArchive(
     call.world.reports.beforeChange(guest);
     guest.config = { ...mergeConfig(call, archived), ...diskLines };
     setIdentity(world, guest, identity);
-    for (const [index, volid] of unusedVolids.entries()) guest.config[`unused${index}`] = volid;
+    rescan(call, guest, unusedVolids, run);
     await run.pass(0.2, 'complete');
   } catch (error) {
     for (const { volid, node } of allocated) world.dropVolume(volid, node);
@@ -176,6 +176,26 @@ async function restoreFromArchive(
   if (params.pool !== undefined) call.state.pools.get(params.pool)?.vms.push(guest.vmid);
   recordEffect(call, 'restore', guest.vmid, { node: guest.node });
   if (isParamOn(call, 'start')) await startGuestAsCaller(call, guest, run);
+}
+
+/**
+ * Every disk with the VM's number, on any storage of the node that answers, is entered as unused, even if another guest
+ * uses it (recorded on Proxmox VE 9.2).
+ */
+function rescan({ world }: RouteCall, guest: SimulatedGuest, ofOldConfig: readonly string[], run: TaskRun): void {
+  run.log('rescan volumes...');
+  const referenced = new Set(Object.values(guest.config).map(volidIn));
+  const onStorages = world
+    .storagesOf(guest.node)
+    .filter(({ offline, isDisabled }) => !offline && !isDisabled)
+    .flatMap(({ id }) => world.volumesOn(guest.node, id))
+    .filter(({ vmid, content, volid }) => vmid === guest.vmid && content === 'images' && !volid.includes('-state-'))
+    .map(({ volid }) => volid);
+  const unreferenced = new Set([...ofOldConfig, ...onStorages]).difference(referenced);
+  for (const [index, volid] of [...unreferenced].entries()) {
+    run.log(`VM ${guest.vmid} add unreferenced volume '${volid}' as 'unused${index}' to config`);
+    guest.config[`unused${index}`] = volid;
+  }
 }
 
 const MAPPING_KINDS: Readonly<Record<string, string>> = { hostpci: 'pci', usb: 'usb', virtiofs: 'dir' };

@@ -38,7 +38,7 @@ export async function uploadToBackupServer(
     world.volumes.push({ ...fragment, isUploading: false });
     throw clientError('connection reset');
   }
-  if (world.available(guest.node, storage) < backup.size) throw clientError('No space left on device (os error 28)');
+  if (world.available(guest.node, storage) < backup.used) throw clientError('No space left on device (os error 28)');
   // The client does not send what the previous backup has, unless that one has failed its verification.
   const previous = world.volumes
     .filter((volume) => volume.storage === storage.id && volume.vmid === guest.vmid && !lacksManifest(volume))

@@ -1,7 +1,21 @@
 import { createHash } from 'node:crypto';
-import type { SimulatedVolume } from './state.ts';
+import { parseVolume } from '../../../src/core/pve/guest-config.ts';
+import type { SimulatedGuest, SimulatedVolume } from './state.ts';
 
 /** What a backup on a Backup Server consists of, and why it cannot be restored. */
+
+/**
+ * The size with which a backup is listed. A Backup Server adds up the images of a VM, so it lists their full size,
+ * however empty they are. Any other backup has `bytes`.
+ */
+export function listedSize({ config }: SimulatedGuest, format: string, bytes: number): number {
+  if (format !== 'pbs-vm') return bytes;
+  const images = Object.entries(config)
+    .filter(([key, line]) => /^(ide|sata|scsi|virtio|efidisk|tpmstate)\d+$/.test(key) && !/media=cdrom/.test(`${line}`))
+    .map(([key, line]) => parseVolume(key, String(line)))
+    .filter(({ notBackedUp }) => !notBackedUp);
+  return images.reduce((sum, image) => sum + (image.bytes ?? 0), 0) || bytes;
+}
 
 /** The archive that holds the guest's data. */
 export function mainArchiveOf({ format, split }: SimulatedVolume): string {

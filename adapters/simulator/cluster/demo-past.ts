@@ -3,6 +3,7 @@ import { GIB } from '../../../src/core/basics/byte-units.ts';
 import { DAY, HOUR, toMs } from '../../../src/core/basics/time-units.ts';
 import type { SeedPerson } from '../disks/seed.ts';
 import type { SimulatedGithub } from '../github.ts';
+import { listedSize } from './backups.ts';
 import { nowInSeconds } from './clock.ts';
 import type { SimulatedGuest, SimulatedVolume } from './state.ts';
 import { configuredGuestName, type World } from './world.ts';
@@ -83,7 +84,7 @@ export function addPbsBackups(world: World, guest: SimulatedGuest): void {
       vmid: guest.vmid,
       content: 'backup',
       format: `pbs-${type}`,
-      size,
+      size: listedSize(guest, `pbs-${type}`, size),
       // Deduplicated: what a night adds is little.
       used: size / 64,
       ctime: at,

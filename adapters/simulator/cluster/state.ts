@@ -44,6 +44,8 @@ export interface SimulatedGuest {
   systemd?: number;
   /** Every start fails inside the task with this text. */
   startFails?: string;
+  /** Every card of this VM is connected, also one with `link_down=1`. Only a stop ends that. */
+  hasAllLinksUp?: boolean;
   /** The process of this VM runs, and its processor stands still. */
   halted?: 'io-error' | 'paused' | 'internal-error' | 'guest-panicked';
   /** Its kernel has panicked, or its QEMU is frozen. `hangVm` sets it, and a stop ends it. */

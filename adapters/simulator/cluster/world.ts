@@ -304,6 +304,7 @@ export function haltGuest(guest: SimulatedGuest): void {
   if (guest.hung) delete guest.isAgentSilent;
   delete guest.hung;
   delete guest.isFrozen;
+  delete guest.hasAllLinksUp;
   guest.pid = undefined;
   guest.startedAt = undefined;
 }

@@ -1,5 +1,6 @@
 import { GIB } from '../../../src/core/basics/byte-units.ts';
 import { DAY, HOUR, toMs } from '../../../src/core/basics/time-units.ts';
+import { listedSize } from '../cluster/backups.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
 import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
 import { configuredGuestName, type World } from '../cluster/world.ts';
@@ -30,13 +31,14 @@ function backupOf(guest: SimulatedGuest, storage: string, ctime: number): Simula
   const stamp = isoTime(ctime).replace(/[-:]/g, '_').replace('T', '-');
   const isOnServer = storage === 'pbs';
   const file = isOnServer ? `${type}/${vmid}/${isoTime(ctime)}Z` : `vzdump-${kind}-${vmid}-${stamp}.${archive}`;
+  const format = isOnServer ? `pbs-${type}` : archive;
   return {
     volid: `${storage}:backup/${file}`,
     storage,
     vmid,
     content: 'backup',
-    format: isOnServer ? `pbs-${type}` : archive,
-    size: GIB,
+    format,
+    size: listedSize(guest, format, GIB),
     used: 0,
     ctime,
     notes: configuredGuestName(guest),
