@@ -25,10 +25,10 @@ const interfaceType: ParamRule = {
 function listInterfaces(call: RouteCall): unknown[] {
   const bridges = call.node.bridges
     .filter(({ iface }) => maySeeBridge(call, iface))
-    .map(({ iface, cidr, gateway, cidr6, gateway6, vlanAware, vlans = '2-4094', ports = 'eth0' }) => ({
+    .map(({ iface, cidr, gateway, cidr6, gateway6, vlanAware, vlans = '2-4094', ports = 'eth0', isUnapplied }) => ({
       iface,
       type: 'bridge',
-      active: 1,
+      active: isUnapplied ? undefined : 1,
       autostart: 1,
       bridge_fd: '0',
       bridge_ports: ports,

@@ -41,6 +41,8 @@ export interface BridgeSpec {
   vlans?: string;
   /** Default `eth0`. It is empty for a bridge that exists only inside its node. */
   ports?: string;
+  /** It was created, but the node's network configuration has not been applied since. */
+  isUnapplied?: boolean;
 }
 
 /** What the network behind a bridge or vnet gives to guests that ask. Where none is described, nothing answers. */

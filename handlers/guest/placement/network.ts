@@ -21,7 +21,7 @@ export function checkBridges(
   return setup.networks.map(({ name, bridge }) => {
     if (bridge === undefined || nodeBridges?.includes(bridge)) return NO_OBJECTION;
     if (nodeBridges && wouldBeListed(bridge, from, equipment)) {
-      const next = `add ${bridge} on ${node} in Proxmox, under Network or SDN`;
+      const next = `add ${bridge} on ${node} in Proxmox, under Network or SDN, and apply the configuration`;
       return obstacleVerdict(
         `bridge:${bridge}`,
         `${node} has no bridge ${bridge}, which the guest's ${name} needs`,

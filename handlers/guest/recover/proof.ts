@@ -9,7 +9,7 @@ import {
 } from '../../../src/core/cluster/regain-quorum.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { throwRefusal } from '../../../src/core/failure.ts';
-import { haSid } from '../../../src/core/ha/ha.ts';
+import { ARM_HA, haSid } from '../../../src/core/ha/ha.ts';
 import { haFailoverOf, readHaView, WHY_HA_WAITS } from '../../../src/core/ha/ha-moves.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
@@ -81,6 +81,11 @@ export async function requireNotManagedByHa(guest: Guest, context: PlanContext):
       failover.will === 'unknown'
         ? `whether it starts it elsewhere is unknown: ${failover.why}`
         : `does not start it elsewhere: ${WHY_HA_WAITS[failover.because]}`;
+    if (failover.will === 'not-start' && failover.because === 'disarmed')
+      throwRefusal('conflict', {
+        why: `HA manages this guest, but ${fate}`,
+        next: cardText`arm HA, which then starts its guests on other nodes. Once no work on the network is under way, run on a node that is up: ${asCode(ARM_HA)}`,
+      });
     const next = cardText`check Datacenter → HA. To recover it without HA, on a node that is up: ${asCode(`ha-manager remove ${haSid(guest)}`)}, then ask again`;
     return throwRefusal('conflict', { why: `HA manages this guest, but ${fate}`, next });
   }

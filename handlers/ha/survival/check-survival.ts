@@ -140,16 +140,20 @@ function asSetUp(fresh: FailoverFacts, known: SurvivalCheck['nodes']): FailoverF
 }
 
 /** Proxmox says which nodes lack a mapped device only to a token that may migrate the guest, and not while that is locked. */
-async function readMappedDevices(guest: GuestDetail, { rights }: FailoverFacts, { reader, last }: SurvivalScene) {
+async function readMappedDevices(
+  guest: GuestDetail,
+  { rights }: FailoverFacts,
+  { reader, last }: SurvivalScene,
+): Promise<Pick<SurvivalNotes, 'unmapped' | 'hasUncheckedDevices'> & { readonly unchecked?: string }> {
   const devices = (guest.devices ?? []).flatMap(({ key, mapping }) => (mapping ? [{ key, mapping }] : []));
   if (devices.length === 0) return {};
-  const unseen = 'whether other nodes have its mapped devices';
-  if (!hasPrivilegeOnPath(rights, `/vms/${guest.vmid}`, 'VM.Migrate'))
-    return { unchecked: `${unseen}, which the bot’s token cannot see` };
+  const unseen = (why: string) =>
+    ({ unchecked: `whether other nodes have its mapped devices, which ${why}`, hasUncheckedDevices: true }) as const;
+  if (!hasPrivilegeOnPath(rights, `/vms/${guest.vmid}`, 'VM.Migrate')) return unseen('the bot’s token cannot see');
   const obstacles = answerOf(await attempt(() => reader.migrationObstacles(guest)));
   if (!obstacles) {
     const unmapped = last?.verdicts[guest.vmid]?.outcome.survival?.unmapped;
-    return unmapped ? { unmapped } : { unchecked: `${unseen}, which Proxmox did not say` };
+    return unmapped ? { unmapped } : unseen('Proxmox did not say');
   }
   const lacking = (key: string) =>
     [...obstacles.nodes].flatMap(([node, has]) => (has.devices.includes(key) ? node : []));

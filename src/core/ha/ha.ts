@@ -74,6 +74,8 @@ export const isHaDisarmed = ({ arming }: { readonly arming: HaArming }): boolean
   arming === 'freeze' || arming === 'ignore';
 
 export const ARM_HA = 'ha-manager crm-command arm-ha';
+/** The key of the alert that is open while HA is disarmed. */
+export const HA_DISARMED_KEY = 'ha/armed';
 
 export interface HaDaemon {
   readonly node: string;

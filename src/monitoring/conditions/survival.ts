@@ -4,10 +4,12 @@ import { type DetectorWorld, endsAs } from '../../core/alerts/news.ts';
 import type { Outcome } from '../../core/alerts/outcome.ts';
 import { SURVIVAL_KIND, SURVIVAL_LABEL, SURVIVAL_NEWS } from '../../core/alerts/survival-text.ts';
 import { DAY, MINUTE } from '../../core/basics/time-units.ts';
+import { ARM_HA, HA_DISARMED_KEY } from '../../core/ha/ha.ts';
 import type { SurvivalCheck, SurvivalVerdict } from '../../core/ha/survival-check.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { guestPart } from '../../core/text/parts.ts';
 import { defineCondition } from '../detection/condition.ts';
+import { configQuery } from '../detection/guest-configs.ts';
 import { isGuestOutOfSight } from '../detection/rights/sight.ts';
 import type { OpenTroubles, Trouble } from '../detection/tracking.ts';
 
@@ -35,6 +37,8 @@ type MemoryWithAlerts = Memory & { readonly open: OpenTroubles<Told> };
 
 /** HA, its rule and a replication job are set up one after the other, so the next check has to agree. */
 const CONFIRMED_AFTER = 4 * MINUTE;
+/** With the second check, a change by hand is then posted within a quarter of an hour. */
+const READ_CONFIG_EVERY = 8 * MINUTE;
 /** The earlier verdicts stand in for a check that fails, but not for long. */
 const FAILURE_SHOWN_AFTER = 15 * MINUTE;
 
@@ -64,12 +68,22 @@ export const survivalDetector = defineCondition<Memory, Told>({
         let title = cardText`HA can start ${guestPart(guest)} on another node`;
         if (!listed) title = cardText`${guestPart(guest)} is gone`;
         else if (!verdicts[vmid]?.isUnderHa) title = cardText`HA no longer moves ${guestPart(guest)}`;
+        else if (verdicts[vmid].outcome.survival?.hasUncheckedDevices)
+          title = cardText`${title} that has its mapped devices`;
         return { ...endsAs(listed !== undefined), guest, ...worded(title) };
       },
     };
   },
+  queries: (_memory, world) => promisedGuests(world).flatMap((guest) => configQuery(guest, READ_CONFIG_EVERY)),
   outcomes: survivalOutcomes,
 });
+
+/** HA or a replication job is to bring these guests back. polling/survival-poller.ts overhears their configs. */
+function promisedGuests({ guests, syncs, nodes }: DetectorWorld) {
+  if (Object.keys(nodes).length < 2) return [];
+  const replicated = new Set(Object.values(syncs).map(({ guest }) => guest));
+  return Object.values(guests).filter(({ vmid, hastate }) => hastate !== undefined || replicated.has(vmid));
+}
 
 /**
  * A drain or an outage moves guests, and their verdicts would change with each move. For a day, they therefore neither
@@ -124,18 +138,34 @@ function troubleOf(verdict: SurvivalVerdict, isFirst: boolean, open: Readonly<Op
 
 export function survivalOutcomes(memory: MemoryWithAlerts, world: DetectorWorld, at: number): Outcome[] {
   const { check, failure, open } = memory;
-  const outcomes = Object.values(check?.verdicts ?? {}).flatMap(({ outcome, isUndecided }): Outcome[] => {
+  const judged = Object.values(check?.verdicts ?? {}).flatMap(({ outcome, isUndecided, isUnderHa }): Outcome[] => {
     if (!outcome.guest || !(outcome.guest.vmid in world.guests)) return [];
     const alert = open[ALERT_KEYS.survival.of(outcome.guest)];
     if (outcome.state === 'bad' && alert?.told) return [outcome];
     if (isUndecided) return [];
+    if (isUnderHa && outcome.survival?.hasUncheckedDevices)
+      return [{ ...outcome, state: 'unknown', why: 'the mapped devices of other nodes cannot be checked' }];
     if (outcome.state !== 'bad') return [outcome];
     return [{ ...outcome, state: 'excused', by: `a second check (${outcome.why})`, until: at + 5 * MINUTE }];
   });
+  const outcomes = withDisarmedHa(judged, world);
   if (!failure || (check && at - failure.since < FAILURE_SHOWN_AFTER)) return outcomes;
   const isPromised = Object.keys(world.syncs).length > 0 || Object.values(world.guests).some(({ hastate }) => hastate);
   const unchecked: Outcome = { question: 'survival', state: 'unknown', why: `not checked: ${failure.why}` };
   return isPromised ? [...outcomes, unchecked] : outcomes;
+}
+
+/** The verdicts are about the set-up. While HA is disarmed, it starts no guest elsewhere, however well that is set up. */
+function withDisarmedHa(judged: readonly Outcome[], world: DetectorWorld): Outcome[] {
+  const running = (world.guestsOfDisarmedHa?.() ?? [])
+    .flatMap((vmid) => world.guests[vmid] ?? [])
+    .filter(({ status }) => status !== 'stopped');
+  const why = `HA is disarmed until somebody runs ${ARM_HA}`;
+  const disarmed = running.map(({ vmid, name, type, node }): Outcome => {
+    return { question: 'survival', guest: { vmid, name, type }, node, alertKey: HA_DISARMED_KEY, state: 'bad', why };
+  });
+  const vmids = new Set(running.map(({ vmid }) => vmid));
+  return [...disarmed, ...judged.filter(({ guest, state }) => state === 'bad' || !vmids.has(guest?.vmid ?? 0))];
 }
 
 /** The guests that may not come back, whether that is a problem or only a remark. */

@@ -17,7 +17,7 @@ import type { PollerParts } from './poller-types.ts';
 const SOON = 5 * MINUTE - 15;
 /** HA takes this long to bring its guests back to a node that has returned. */
 const SETTLES_WITHIN = 15 * MINUTE;
-/** Monitoring reads every config each hour anyway. One that is older than this is read here. */
+/** Monitoring reads these configs several times an hour anyway. One that is older than this is read here. */
 const SETUP_LASTS = 2 * HOUR;
 
 /**
@@ -37,6 +37,7 @@ export class SurvivalPoller {
   #services = '';
   #jobs = '';
   #hasChanged = false;
+  #hasConfigChanged = false;
   /** The guests that Bascule has changed since the last check. It is undefined if it has changed nothing. */
   #changedByBot: readonly number[] | undefined;
 
@@ -62,7 +63,7 @@ export class SurvivalPoller {
     const before = this.#setups.get(vmid)?.setup;
     if (!setup || !before) return;
     // Each snapshot and backup changes the digest.
-    this.#hasChanged ||= !isDeepStrictEqual({ ...before, digest: '' }, { ...setup, digest: '' });
+    this.#hasConfigChanged ||= !isDeepStrictEqual({ ...before, digest: '' }, { ...setup, digest: '' });
     this.#setups.set(vmid, { at: answer.at, setup });
   }
 
@@ -109,6 +110,8 @@ export class SurvivalPoller {
     // Until a day has passed, such a check could only find that a guest was mended.
     if (isUnsettled && !isWeak) return false;
     if (this.#changedByBot) return true;
+    // The change may be some minutes old when it is read.
+    if (this.#hasConfigChanged && !isUnsettled) return age >= MINUTE;
     const isUnconfirmed = Object.values(own.open).some(({ told }) => !told);
     if (isUnconfirmed || (isWeak && at < this.#eagerUntil)) return age >= SOON;
     return age >= (this.#hasChanged && !isUnsettled ? SOON : HOUR);
@@ -122,6 +125,7 @@ export class SurvivalPoller {
     const rereads = new Set([...(changed ?? []), ...(isEager ? weak : [])]);
     this.#checkedAt = at;
     this.#hasChanged = false;
+    this.#hasConfigChanged = false;
     this.#changedByBot = undefined;
     const judged = new Set<number>();
     try {

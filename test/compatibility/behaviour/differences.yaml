@@ -9,3 +9,10 @@
 #
 # A fault that is known and not yet mended has `openFault: true` in place of `changelog`, and its reason says what is wrong.
 # The test prints it, and fails once it is mended: then delete the row.
+
+- part: idle-calls
+  releases: 0.14.0
+  id: ['*: API GET /nodes/{node}/lxc/{vmid}/config', '*: API GET /nodes/{node}/qemu/{vmid}/config']
+  what: asks much more
+  reason: Only the configs of guests under HA or replication are read more often. That touches no storage and holds no worker.
+  changelog: is posted within 15 minutes

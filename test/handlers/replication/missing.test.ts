@@ -65,12 +65,21 @@ function unread(...hosts: string[]): Given {
   });
 }
 
+const survival = { unchecked: ['its mapped devices'], hasUncheckedDevices: true } as const;
+const uncheckedDevice = around({
+  alerts: {
+    ...alertsWith({}),
+    outcomes: async () => [{ question: 'survival', guest: { vmid: 103 }, state: 'good', survival }],
+  },
+});
+
 const [MEANING, NEXT] = [/If its node fails/, /^Next/];
 
 // biome-ignore format: this is a table
 test.each<Row>([
   ['promises a start where all have replicas', { tone: 'good', title: /can start/, footer: undefined }, seen(unsent())],
   ['promises only data where syncoid copies', { tone: 'good', title: /has current data/, footer: /syncoid/ }, seen(unsent(), sent())],
+  ['promises no start where a device cannot be checked', { tone: 'plain', title: /NOT CHECKED/, lines: [/103.*mapped devices/] }, uncheckedDevice],
   ['offers a job to the usual target', { tone: 'warning', title: /^1 guest without a current/, lines: [MEANING, /vmid:103 target:ovh3/], table: { columns: ['Guest', 'Copy', 'Node'] } }, noJob],
   ['offers the next target to a guest that is on the first', { lines: [MEANING, /target:ovh4/] }, noJob, guest(103, { node: 'ovh3' }), around({ alerts: alertsWith({}) })],
   ['leaves the target open if the config has none', { lines: [MEANING, /target:…/] }, noJob, around({ defaults: { ...defaults, ct: { ...defaults.ct, replicateTo: [] } } })],

@@ -23,6 +23,8 @@ export interface AwaitedBackup {
   readonly by?: 'job' | 'node' | undefined;
   /** The cluster had this guest. A job may also name one that is long gone. */
   readonly existed?: boolean;
+  /** Why it failed, in words that stay the same while the cause does. */
+  readonly failure?: string | undefined;
 }
 
 export interface AwaitedBackups {
@@ -129,7 +131,15 @@ function giveUpWaits({ waiting, lost }: AwaitedBackups, incident: string, matche
   return givenUp;
 }
 
-type MissedBackup = Pick<AwaitedBackup, 'vmid' | 'storage' | 'by'>;
+export type MissedBackup = Pick<AwaitedBackup, 'vmid' | 'storage' | 'by' | 'failure'>;
+
+/** Returns the open incidents that wait for this backup since a failure of the same cause. */
+export function alertsWithSameFailure({ waiting }: AwaitedBackups, missed: MissedBackup): string[] {
+  const isSame = ({ vmid, storage, failure }: AwaitedBackup) =>
+    vmid === missed.vmid && failure === missed.failure && (storage ?? missed.storage) === missed.storage;
+  if (missed.vmid === undefined || !missed.failure) return [];
+  return Object.keys(waiting).filter((incident) => waiting[incident]?.some(isSame));
+}
 
 /**
  * Guesses which guests a run would have backed up. A run that waits for the lock or misses its storage logs neither its

@@ -1,6 +1,8 @@
 import { worded } from '../../../core/alerts/advice.ts';
 import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import { endFields, PROVEN_WELL } from '../../../core/alerts/news.ts';
+import { ARM_HA, HA_DISARMED_KEY } from '../../../core/ha/ha.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { toBotClock } from '../nodes/evidence.ts';
 import type { HaCurrentAnswer } from './answers.ts';
@@ -73,11 +75,15 @@ function reportDisarmed(context: HaContext, state: 'disarming' | 'disarmed', mod
   context.report({
     kind: 'ha-disarmed',
     severity: 'notice',
-    incident: 'ha/armed',
+    incident: HA_DISARMED_KEY,
     phase,
     at,
     startedAt: disarm.startedAt,
-    ...worded(`HA ${state}: if a node fails, its guests are NOT started elsewhere`),
+    ...worded(`HA ${state}: if a node fails, its guests are NOT started elsewhere`, [], {
+      id: 'arm-ha',
+      says: cardText`when the work for which it was disarmed is finished, run on a node: ${asCode(ARM_HA)}`,
+      needs: [],
+    }),
     facts: { disarmedAt: disarm.disarmedAt, mode: disarm.mode },
   });
 }
@@ -88,5 +94,5 @@ function endDisarmed(context: HaContext): void {
   const { startedAt } = memory.disarm;
   delete memory.disarm;
   const words = worded(`HA is armed again, after ${formatDuration(at - startedAt)}`);
-  context.report({ ...endFields('ha-armed', 'ha/armed', at, startedAt), ...PROVEN_WELL, ...words });
+  context.report({ ...endFields('ha-armed', HA_DISARMED_KEY, at, startedAt), ...PROVEN_WELL, ...words });
 }

@@ -1,6 +1,7 @@
 import type { GuestName } from '../../../core/alerts/news.ts';
 import { estimateDataLoss } from '../ha/data-loss.ts';
 import { guestOfSid, type HaContext, isRequestedToRun, type NodeOutageMemory, sidOfVmid } from '../ha/memory.ts';
+import { lossOnSharedDisks } from '../ha/shared-guests.ts';
 
 /** Returns the running guests of a node, and then its services that should run. A guest may be among both. */
 function guestsExpectedOn({ memory, world }: HaContext, nodeName: string): GuestName[] {
@@ -65,7 +66,8 @@ export function noteGuestsRecoveredByHand(
     const to = world.guests[guest.vmid]?.node;
     if (to === undefined || to === name) continue;
     const aliveAt = memory.nodes[name]?.alive ?? outage.startedAt;
-    const recovered = { ...guest, to, dataLoss: estimateDataLoss(memory, guest.vmid, name, to, aliveAt) };
+    const byReplica = estimateDataLoss(memory, guest.vmid, name, to, aliveAt);
+    const recovered = { ...guest, to, dataLoss: lossOnSharedDisks(memory, guest.vmid, to, byReplica) };
     outage.recovered = [...(outage.recovered ?? []).filter(({ vmid }) => vmid !== guest.vmid), recovered];
     for (const [id, job] of Object.entries(memory.jobs)) {
       const isBetweenBothNodes = job.guest === guest.vmid && (job.target === to || job.target === name);

@@ -14,6 +14,9 @@ function verdict(state: Verdict, node = 'ovh1', more: Partial<SurvivalVerdict> =
 }
 const [GOOD, BAD] = [{ state: 'good' }, { state: 'bad', why: 'ovh2 has no copy of rootfs' }] as const;
 const [good, bad] = [verdict(GOOD), verdict(BAD)];
+const withDevice = verdict({ ...GOOD, survival: { hasUncheckedDevices: true } } as Verdict, 'ovh1', {
+  isUnderHa: true,
+});
 const unread = verdict({ state: 'unknown', why: 'not checked' }, 'ovh1', { isUnread: true });
 
 type Check = readonly [minute: number, answer: SurvivalVerdict | 'fails', during?: 'drain' | 'disarmed'];
@@ -49,6 +52,8 @@ test.each<[string, string, string, ...Check[]]>([
   ['is resolved when it is mended', 'opens 0,ends 5', 'good', [0, bad], [5, good]],
   ['is not resolved by a first copy that is under way', 'opens 0', '', [0, bad], [5, verdict(GOOD, 'ovh1', { isUndecided: true })]],
   ['is not resolved by an unknown verdict', 'opens 0', 'unknown', [0, bad], [5, verdict({ state: 'unknown', why: 'a new rule' })]],
+  ['gets no tick over a device that cannot be checked', '', 'unknown', [0, withDevice]],
+  ['is resolved when all else is mended, although a device cannot be checked', 'opens 0,ends 5', 'unknown', [0, bad], [5, withDevice]],
   ['is not resolved by a stop', 'opens 0', 'bad', [0, bad], [5, verdict(BAD, 'ovh1', { isUndecided: true })]],
   ['is not posted while HA keeps it stopped', '', '', [0, verdict(BAD, 'ovh1', { isUndecided: true })]],
   ['keeps its verdict while its node is away', 'opens 0', 'bad', [0, bad], [5, verdict(GOOD, 'ovh1', { isUnread: true })]],

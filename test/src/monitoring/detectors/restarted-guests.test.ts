@@ -102,3 +102,25 @@ test.each<[(string | undefined)[], AlertState]>([
   for (const end of news ?? []) expect(end).toMatchObject({ kind: 'guest-up', incident: 'outage' });
   expect('outage' in memory.stillDown).toBe(alertState === 'stays open');
 });
+
+test.each([
+  ['stays on its node is reported as restarted', ['pve2', 'pve2'], 1],
+  ['is recovered on the other node is not', ['pve1', 'pve1'], 0],
+  ['is migrated only after its restart is', ['pve2', 'pve1'], 1],
+])('after a time without quorum, a guest that %s', (_name, nodes, alerts) => {
+  const driver = new DetectorDriver();
+  const members = (quorate: number) => [
+    { type: 'cluster', name: 'off', quorate },
+    { type: 'node', name: 'pve1', online: 1 },
+    { type: 'node', name: 'pve2', online: quorate },
+  ];
+  const runsOn = (node: string, uptime: number) => [{ type: 'lxc', vmid: 104, node, status: 'running', uptime }];
+  driver.sees('/cluster/status', members(1), NOW);
+  driver.sees('/cluster/resources', runsOn('pve2', 9000), NOW);
+  for (let at = NOW + 10; at < NOW + 200; at += 10) driver.sees('/cluster/status', members(0), at);
+  driver.sees('/cluster/status', members(1), NOW + 200);
+  for (const [index, node] of nodes.entries())
+    driver.sees('/cluster/resources', runsOn(node, 5), NOW + 210 + index * 10);
+  driver.waits(NOW + 600);
+  expect(driver.news.filter(({ kind }) => kind === 'guest-restarted')).toHaveLength(alerts);
+});

@@ -114,6 +114,51 @@ test.each([
   await world.oscar.reads('HA master', words);
 });
 
+/** Only 103 is under HA, and it would start on ovh3. */
+const withSoundGuest = (spec: WorldSpec) => void spec.ha?.pop();
+
+test('a card added by hand is posted within 15 minutes, and its bridge counts only once it is applied', async () => {
+  const world = await openSite({}, withSoundGuest);
+  const addBridge = (node: string, isUnapplied: boolean) => {
+    const state = world.simulator.world.node(node);
+    state.bridges = [...state.bridges.filter(({ iface }) => iface !== 'vmbr7'), { iface: 'vmbr7', isUnapplied }];
+  };
+  addBridge('ovh2', false);
+  for (const node of ['ovh1', 'ovh3', 'ovh4']) addBridge(node, true);
+  // The worst moment is just after the config was read.
+  await letTimePass(world, 8);
+  expect(await verdicts(world)).toMatchObject({ 103: 'good' });
+
+  world.guest(103).config['net1'] = 'name=eth1,bridge=vmbr7,ip=dhcp,type=veth';
+  await letTimePass(world, 15);
+  await world.oscar.reads('HA may NOT START 103', 'has no bridge vmbr7', 'apply the configuration');
+
+  for (const node of ['ovh1', 'ovh3', 'ovh4']) addBridge(node, false);
+  await letTimePass(world, 5);
+  expect(await alerts(world)).toMatchObject([{ state: 'resolved' }]);
+});
+
+test('while HA is disarmed, no card has a tick for failover, and each names the way out', async () => {
+  const world = await openSite({}, withSoundGuest);
+  world.simulator.disarmHa('ignore');
+  await letTimePass(world, 8);
+  expect(await verdicts(world)).toMatchObject({ 103: 'bad', 104: 'good' });
+  expect(await alerts(world)).toEqual([]);
+  for (const [line, words] of [
+    ['status', '1 failover AT RISK'],
+    ['show 103', 'CT 103 nutrition'],
+    ['replication list', 'replication jobs OK'],
+    ['replication missing', 'copy on another node'],
+  ] as const) {
+    await world.oscar.says(line);
+    await world.oscar.reads(words, 'HA is disarmed', 'arm-ha');
+  }
+
+  world.simulator.armHa();
+  await letTimePass(world, 6);
+  expect(await verdicts(world)).toMatchObject({ 103: 'good' });
+});
+
 test('a weak guest is judged every five minutes for an hour, and then hourly', async () => {
   const world = await openSite();
   const countChecksIn = async (minutes: number) => {

@@ -101,3 +101,28 @@ describe('a backup run ends', () => {
     for (const one of all.slice(1)) expect(one.kind).toBe(one.unseen ? 'backup-recent' : 'backup-succeeded');
   });
 });
+
+describe('after a job has failed for two guests, a retry of one', () => {
+  const FULL = 'write /mnt/pve/nas/dump/vzdump-lxc-110-2027_01_12-03_00_01.tar: No space left on device';
+  const [LOCKED, OWNER] = ['CT is locked (snapshot)', 'backup owner check failed'];
+  const failure = (vmid: number, error: string) => bad(vmid, `ERROR: Backup of VM ${vmid} failed - ${error}`);
+
+  // biome-ignore format: this is a table
+  test.each<[string, (readonly [error: string, storage?: string])[], string]>([
+    ['joins that alert if it fails alike', [[FULL.replace('03_00_01', '08_15_40')]], 'note job'],
+    ['opens an alert if it fails for another reason', [[LOCKED]], 'opens own'],
+    ['opens an alert if another storage is full', [[FULL, 'usb']], 'opens own'],
+    ['opens an alert if the disks of the guest are full instead', [['lvcreate snapshot: no space left']], 'opens own'],
+    ['adds nothing to its own alert if the new reason stays', [[LOCKED], [LOCKED]], 'goes-on own'],
+    ['names a third reason as a new part of its own alert', [[LOCKED], [OWNER]], 'goes-on own with a new part'],
+  ])('%s', (_name, retries, expected) => {
+    const watch = new DetectorDriver();
+    const start = (vmids: string, storage = 'nas') => `INFO: starting new backup job: vzdump ${vmids} --storage ${storage}`;
+    const [night] = ran(watch, NOW, 'job errors', [start('110 120'), ...failure(110, FULL), ...failure(120, FULL), 'TASK ERROR: job errors']);
+    const results = retries.map(([error, storage], index) =>
+      ran(watch, NOW + 1000 * (index + 1), 'job errors', [start('110', storage), ...failure(110, error), 'TASK ERROR: job errors'], '110'),
+    );
+    const said = results.at(-1)?.map(({ phase, incident, parts }) => `${phase} ${incident === night?.incident ? 'job' : 'own'}${parts ? ' with a new part' : ''}`);
+    expect(said).toEqual([expected]);
+  });
+});
