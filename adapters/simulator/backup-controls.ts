@@ -43,6 +43,7 @@ export class BackupControls {
       used: GIB / 64,
       notes: configuredGuestName(guest),
       config: configFileText(guest),
+      firewall: world.state.firewalls.get(vmid),
     };
     const backup: SimulatedVolume = {
       volid,

@@ -14,6 +14,7 @@ type Program = Pick<NodeProgramInfo, 'version' | 'sha256'>;
 const SAME_PROTOCOL: readonly Program[] = [
   { version: '1.18.0', sha256: 'e7cb2773fe22f200839f6f5638429dd6fb2312dcd943ada85bf4842548902449' },
   { version: '1.19.0', sha256: '93e49a362cd4fcc3c4c622b70a2bc7df88a9bd92647a943e6c144cdae687acc6' },
+  { version: '1.20.0', sha256: 'fc85c7592ee044c4a3c9931e640838fe5725dd3ced4864f63f95a60eebdacf31' },
 ];
 
 export const isAcceptedProgram = ({ sha256 }: Program, ownSha256: string | undefined): boolean =>

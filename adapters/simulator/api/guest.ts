@@ -158,6 +158,7 @@ function removeGuest(call: RouteCall, guest: SimulatedGuest, withUnreferencedDis
   }
   world.reports.beforeDestruction(guest);
   state.guests.delete(guest.vmid);
+  state.firewalls.delete(guest.vmid);
   state.acl = state.acl.filter((entry) => entry.path !== `/vms/${guest.vmid}`);
   for (const pool of state.pools.values()) pool.vms = pool.vms.filter((id) => id !== guest.vmid);
 }

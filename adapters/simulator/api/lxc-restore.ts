@@ -89,7 +89,10 @@ function restoreContainer(call: RouteCall): string {
     } catch (error) {
       // An old container that still has its configuration was not touched, and stays.
       if (old && Object.keys(guest.config).length > 0) guest.lock = undefined;
-      else call.state.guests.delete(vmid);
+      else {
+        call.state.guests.delete(vmid);
+        call.state.firewalls.delete(vmid);
+      }
       throw new Error(`unable to restore CT ${vmid} - ${(error as Error).message}`);
     }
 
@@ -136,6 +139,9 @@ async function restoreFromArchive(
   for (const volid of oldVolids) if (volid.includes(':')) world.dropVolume(volid, guest.node);
   Object.assign(guest, { config: {}, snapshots: [], parent: undefined, onDisk: undefined });
   try {
+    // Where the old disk was missing, the new one got its name, and has just been deleted in its place.
+    const deleted = allocated.find((volume) => !world.volumes.includes(volume));
+    if (deleted) throw new Error(`volume '${deleted.volid}' does not exist`);
     run.log(`restoring '${archive}' now..`);
     const storage = call.state.storages.get(backup.storage);
     run.log(`extracting archive '${storage?.path ?? ''}/dump/${archive.split('/').at(-1)}'`);
@@ -153,6 +159,7 @@ async function restoreFromArchive(
   guest.config = { ...mergeConfig(call, withoutRawLines(archived, run)), ...Object.fromEntries(diskLines) };
   setIdentity(world, guest, identity);
   call.disks.restore(backup, guest);
+  if (backup.firewall !== undefined) call.state.firewalls.set(guest.vmid, backup.firewall);
   guest.lock = undefined;
   await run.pass(0.2, 'complete');
 }

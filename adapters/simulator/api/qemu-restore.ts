@@ -1,7 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { isCdDrive } from '../../../src/core/pve/guest-config.ts';
+import { isCloudInitDrive } from '../../../src/core/pve/volumes.ts';
 import { requireAllChunks } from '../cluster/backups.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
+import { cloudInitDriveOf, generateCloudInitDrive } from '../cluster/cloud-init-drive.ts';
 import { identityAfterRestore, setIdentity } from '../cluster/identity.ts';
 import { hostDevicesOf } from '../cluster/start-requirements.ts';
 import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
@@ -134,6 +136,8 @@ async function restoreFromArchive(
     );
     // Only disks that the backup holds are deleted; others stay, and are unused after the rescan that ends a restore.
     const unusedVolids: string[] = [];
+    const oldDrive = cloudInitDriveOf(guest);
+    if (oldDrive) world.dropVolume(oldDrive, guest.node);
     for (const [key, value] of Object.entries(guest.config)) {
       if (!(DISK_KEY.test(key) || /^unused\d+$/.test(key)) || String(value).includes('media=cdrom')) continue;
       const isInBackup = archivedDisks.some(([archivedKey]) => archivedKey === key);
@@ -147,7 +151,9 @@ async function restoreFromArchive(
       parent: undefined,
       onDisk: undefined,
     });
-    const diskLines: Record<string, string> = {};
+    // The firewall file is replaced first, and stays so if the restore fails (recorded on Proxmox VE 9.2).
+    if (backup.firewall !== undefined) call.state.firewalls.set(guest.vmid, backup.firewall);
+    const diskLines = restoreCloudInitDrive(call, guest, archived, allocated);
     for (const [key, line] of archivedDisks) {
       const [oldVolid = '', ...options] = line.split(',');
       const volume = allocateDisk(call, guest, oldVolid, diskBytesInOptions(options));
@@ -158,7 +164,7 @@ async function restoreFromArchive(
     run.log(`restore vma archive: vma extract -v -r /var/tmp/vzdumptmp1.fifo ${archive}`);
     await run.pass(0.7, 'unpacking');
     requireAllChunks(backup, run);
-    const [root] = allocated;
+    const root = allocated.find(({ volid }) => !isCloudInitDrive(volid));
     if (root) root.used = Math.min(root.size, backup.used * 2.5);
     call.world.reports.beforeChange(guest);
     guest.config = { ...mergeConfig(call, archived), ...diskLines };
@@ -212,6 +218,25 @@ function requireDeviceRights(call: RouteCall, archived: SimulatedGuest): void {
   }
 }
 
+/** The drive has a fixed name, so one that is on the storage already fails the restore (recorded on Proxmox VE 9.2). */
+function restoreCloudInitDrive(
+  { params, world }: RouteCall,
+  guest: SimulatedGuest,
+  archived: Record<string, string>,
+  allocated: SimulatedVolume[],
+): Record<string, string> {
+  const isDrive = ([key, line]: [string, string]) => DISK_KEY.test(key) && isCloudInitDrive(volidIn(line));
+  const [key, line] = Object.entries(archived).find(isDrive) ?? [];
+  if (!key || !line) return {};
+  const volid = `${params.storage ?? line.split(':')[0]}:vm-${guest.vmid}-cloudinit`;
+  if (world.volumeOn(guest.node, volid)) throw new Error(`volume '${volid}' already exists`);
+  const config = { [key]: line.replace(volidIn(line), volid) };
+  generateCloudInitDrive(world, { ...guest, config });
+  const drive = world.volumeOn(guest.node, volid);
+  if (drive) allocated.push(drive);
+  return config;
+}
+
 /** Without the parameter `storage`, a disk goes to the storage that it was backed up from. */
 function allocateDisk(call: RouteCall, guest: SimulatedGuest, oldVolid: string, size: number): SimulatedVolume {
   const id = call.params.storage ?? oldVolid.split(':')[0] ?? 'local';
@@ -254,7 +279,9 @@ function mergeConfig(call: RouteCall, archived: Record<string, string>): Simulat
   }
   for (const [key, value] of Object.entries(call.params)) {
     if (NOT_SETTINGS.has(key)) continue;
-    config[key] = isNetworkCard(key) ? withNewMac(value) : storedConfigValue(key, value);
+    // A MAC address that is sent stays (recorded on Proxmox VE 9.2).
+    if (isNetworkCard(key)) config[key] = /=(\w\w:){5}\w\w/.test(value) ? value : withNewMac(value);
+    else config[key] = storedConfigValue(key, value);
   }
   if (isUnique) config.smbios1 = `uuid=${randomUUID()}`;
   return config;

@@ -150,6 +150,8 @@ function buildState(spec: WorldSpec, pve: SimulatedPveVersion, storages: Simulat
   const users = [{ userid: 'root@pam' }, ...(spec.users ?? [])];
   return {
     guests: new Map(),
+    keptConfigs: [],
+    firewalls: new Map(),
     jobs: new Map(
       (spec.replication ?? []).map((job) => [
         job.id,

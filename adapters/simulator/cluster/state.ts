@@ -256,7 +256,17 @@ export interface SimulatedBackupJob {
 }
 
 /** All that lives in /etc/pve, shared by the quorate nodes. */
+/** A config under another name, such as `101.conf.kept-1`, with the copy of its firewall file. No API shows it. */
+export interface KeptConfig {
+  readonly number: number;
+  readonly guest: SimulatedGuest;
+  readonly firewall: string | undefined;
+}
+
 export interface ClusterState {
+  keptConfigs: KeptConfig[];
+  /** The text of each guest's firewall file. A backup holds it, and no rule has an effect. */
+  firewalls: Map<number, string>;
   guests: Map<number, SimulatedGuest>;
   jobs: Map<string, SimulatedReplicationJob>;
   ha: {
@@ -328,6 +338,8 @@ export interface SimulatedVolume {
   split?: boolean;
   /** The folders that the backup lacks, because its client could not read them. */
   skipped?: readonly string[];
+  /** The guest's firewall file in a backup. */
+  firewall?: string;
   /** The backup is encrypted with this key. */
   keyFingerprint?: string;
   /** Its storage has lost that key, or has another one now. */

@@ -3,13 +3,23 @@ import { VOLUME_KEY } from '../../../src/core/pve/guest-config.ts';
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { cloudInitDriveOf } from '../cluster/cloud-init-drive.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
+import { guestDigest } from '../cluster/world.ts';
 import { fault, refuse } from './answer.ts';
 import type { ProgramCall, ProgramVerbs } from './call.ts';
+import {
+  keptConfigs,
+  macsAndDisks,
+  mustBeIdle,
+  setAside,
+  setAsideProbe,
+  swapBack,
+  swapBackProbe,
+} from './set-aside.ts';
 import { guestDatasets } from './volumes.ts';
 
 /** guest.lost, guest.adopt and guest.return serve to start the guest of a failed node from its replica on this one. */
 
-type GuestArgs = Omit<VerbArgs<'guest.lost'>, 'from'>;
+type GuestArgs = Pick<VerbArgs<'guest.lost'>, 'vmid' | 'type'>;
 
 /** Returns the guest if its config belongs to that node. */
 function guestOnNode({ program }: ProgramCall, node: string, { vmid, type }: GuestArgs): SimulatedGuest | undefined {
@@ -25,12 +35,13 @@ const requireGuest = (call: ProgramCall, node: string, args: GuestArgs): Simulat
 const REPORTED_SETTING =
   /^(?:lock|onboot|boot|bootdisk|hookscript|cicustom|hostname|name|memory|cores|sockets|rootfs|(?:lxc|net|mp|dev|hostpci|usb|virtiofs|scsi|virtio|sata|ide|efidisk|tpmstate)[0-9]{1,3}|efidisk0)$/;
 
-function guestLost(args: VerbArgs<'guest.lost'>, call: ProgramCall) {
-  const { node, world } = call.program;
-  const { config, lock, snapshots } = requireGuest(call, args.from, args);
+const REPORTED_WITH_ASIDE = /^(?:startup|protection|template|unprivileged|(?:unused|ipconfig)[0-9]{1,3})$/;
+
+function reportedConfig({ config, lock, snapshots }: SimulatedGuest, aside = false) {
   const rawLines = String(config['lxc'] ?? '').match(/^lxc\.(mount\.entry|idmap|include)\b.*/gm) ?? [];
   const settings = { ...config, lock, ...Object.fromEntries(rawLines.map((line, index) => [`lxc${index}`, line])) };
-  const reported = Object.entries(settings).filter(([key, value]) => value !== undefined && REPORTED_SETTING.test(key));
+  const isReported = (key: string) => REPORTED_SETTING.test(key) || (aside && REPORTED_WITH_ASIDE.test(key));
+  const reported = Object.entries(settings).filter(([key, value]) => value !== undefined && isReported(key));
   const finished = snapshots
     .filter(({ snapstate }) => !snapstate)
     .map(({ name, config }) => {
@@ -38,14 +49,23 @@ function guestLost(args: VerbArgs<'guest.lost'>, call: ProgramCall) {
       return { name, disks: Object.fromEntries(disks.map(([key, value]) => [key, String(value)])) };
     });
   return {
-    vmid: args.vmid,
-    from: args.from,
-    here: node,
-    quorate: world.quorate(node),
-    member: world.reaches(node, args.from),
     config: Object.fromEntries(reported.map(([key, value]) => [key, String(value)])),
     ...(finished.length > 0 && { snapshots: finished }),
   };
+}
+
+function guestLost(args: VerbArgs<'guest.lost'>, call: ProgramCall) {
+  const { node, world } = call.program;
+  const { vmid, from } = args;
+  const present = args.aside ? guestOnNode(call, from, args) : requireGuest(call, from, args);
+  const cluster = { vmid, from, here: node, quorate: world.quorate(node), member: world.reaches(node, from) };
+  if (present && !args.aside) return { ...cluster, ...reportedConfig(present) };
+  const told = (guest: SimulatedGuest) => ({ digest: guestDigest(guest), ...reportedConfig(guest, true) });
+  const kept = keptConfigs(world, from, args).map(({ number, guest }) => ({
+    file: `${vmid}.conf.kept-${number}`,
+    ...told(guest),
+  }));
+  return { ...cluster, ...(present ? told(present) : { config: {} }), kept };
 }
 
 /** Renaming a config in /etc/pve gives the guest to the other node. `check` may refuse that. */
@@ -79,9 +99,14 @@ function mustBeLost({ program }: ProgramCall, { vmid, node, config }: SimulatedG
   if (own !== undefined) refuse('conflict', `${own} still answers, the address of guest ${vmid}`);
 }
 
-function mustBeUntouched(call: ProgramCall, { vmid, running }: SimulatedGuest): void {
-  const { effects, node: here } = call.program;
+function mustBeUntouched(call: ProgramCall, guest: SimulatedGuest): void {
+  const { effects, node: here, world } = call.program;
+  const { vmid, running } = guest;
+  mustBeIdle(call, vmid);
   if (running) refuse('conflict', 'it runs here');
+  const isShared = (volid: string) => world.state.storages.get(volid.split(':')[0] ?? '')?.shared;
+  const { disks } = macsAndDisks(guest);
+  if (disks.length > 0 && disks.every(isShared)) return;
   const volumes = guestDatasets(call, vmid);
   if (volumes.length === 0) refuse('conflict', 'it has no ZFS volume on this node');
   const wasStartedHere = effects.all.some(
@@ -131,12 +156,22 @@ export const recoverVerbs = {
   },
   'guest.lost': { run: guestLost },
   'guest.adopt': {
-    run: (args, call) => moveGuest(call, args, args.from, call.program.node, (guest) => mustBeLost(call, guest)),
-    probe: (args, call) => placeProbe(call, args, call.program.node, args.from),
+    run(args, call) {
+      const check = (guest: SimulatedGuest) => mustBeLost(call, guest);
+      return args.aside
+        ? setAside(args, args.aside, call, check)
+        : moveGuest(call, args, args.from, call.program.node, check);
+    },
+    probe: (args, call) =>
+      args.aside ? setAsideProbe(args, args.aside, call) : placeProbe(call, args, call.program.node, args.from),
   },
   'guest.return': {
-    run: (args, call) => moveGuest(call, args, call.program.node, args.to, (guest) => mustBeUntouched(call, guest)),
-    probe: (args, call) => placeProbe(call, args, args.to, call.program.node),
+    run(args, call) {
+      if (args.aside) return swapBack(args, args.aside, call);
+      return moveGuest(call, args, call.program.node, args.to, (guest) => mustBeUntouched(call, guest));
+    },
+    probe: (args, call) =>
+      args.aside ? swapBackProbe(args, args.aside, call) : placeProbe(call, args, args.to, call.program.node),
   },
   'guest.rehome': {
     run: (args, call) => moveGuest(call, args, call.program.node, args.to),

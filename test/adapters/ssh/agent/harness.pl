@@ -20,7 +20,7 @@ my $set = JSON::PP->new->utf8->decode($settings);
         locks => \$main::LOCKS, jumpKeys => \$main::JUMP_KEYS, botKeys => \$main::BOT_KEYS, sudoers => \$main::SUDOERS,
         sshdConfig => \$main::SSHD_CONFIG, passwd => \$main::PASSWD, shadow => \$main::SHADOW, wait => \$main::COMMAND_WAIT,
         output => \$main::COMMAND_OUTPUT, requestWait => \$main::REQUEST_WAIT, readyWait => \$main::READY_WAIT, reloadWait => \$main::RELOAD_WAIT,
-        node => \$main::NODE, haQueue => \$main::HA_QUEUE, haFolder => \$main::HA_FOLDER, haStatus => \$main::HA_STATUS,
+        node => \$main::NODE, haQueue => \$main::HA_QUEUE, haFolder => \$main::HA_FOLDER, haStatus => \$main::HA_STATUS, firewalls => \$main::FIREWALLS,
         machine => \$main::ROOT, weighEntries => \$main::WEIGH_ENTRIES, questionWait => \$main::QUESTION_WAIT, orphanWait => \$main::ORPHAN_WAIT, configsBytes => \$main::CONFIGS_BYTES,
     );
     for my $name (keys %scalar) {

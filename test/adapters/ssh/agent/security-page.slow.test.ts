@@ -22,7 +22,7 @@ const OTHER_ARGS: Record<string, object> = {
   'ct.ports': { wanted: undefined },
   'backup.schedule': { was: '02:30' },
   'system.facts': { ask: { vmaddresses: { vmid: 103 } } },
-  'guest.lost': { type: 'lxc', from: 'ovh2' },
+  'guest.lost': { type: 'lxc', from: 'ovh2', aside: true },
   'guest.adopt': { type: 'lxc', from: 'ovh2' },
   'guest.return': { type: 'lxc' },
   'guest.rehome': { type: 'lxc' },

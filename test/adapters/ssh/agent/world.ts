@@ -103,6 +103,7 @@ export function openNode(extra: Record<string, unknown> = {}): NodeWorld {
     haQueue: path('crm_commands'),
     haFolder: path('ha'),
     haStatus: path('manager_status'),
+    firewalls: path('firewall'),
     log: path('syslog'),
     programs: {
       pct: path('pct'),

@@ -188,6 +188,41 @@ describe('on a node that has a twin', () => {
     });
   });
 
+  test('a config is set aside and swapped back, each by the digest that it has told', async () => {
+    await off();
+    const ask = (verb: string, args: object, mode = 'run') => ({
+      v: 1,
+      id: 'run-1',
+      verb,
+      mode,
+      args: { vmid: 103, type: 'lxc', ...args },
+    });
+    const programs = [
+      async (request: object) =>
+        JSON.parse((await simulator.nodeProgram('ovh1').answer(Buffer.from(JSON.stringify(request)))).stdout),
+      async (request: object) => (await node.call(request)).answer,
+    ];
+    const transcripts: string[] = [];
+    for (const program of programs) {
+      const lost = ask('guest.lost', { ...from, aside: true });
+      const aside = (await program(lost)).result.digest;
+      const answers: unknown[] = [];
+      for (const [verb, place] of [
+        ['guest.adopt', from],
+        ['guest.return', { to: 'ovh2' }],
+      ] as const) {
+        for (const mode of ['probe', 'run', 'run', 'probe'])
+          answers.push((await program(ask(verb, { ...place, aside }, mode))).result);
+        answers.push((await program(lost)).result);
+      }
+      transcripts.push(JSON.stringify(answers).replaceAll(aside, 'DIGEST'));
+    }
+    const [stand, real] = transcripts.map((text) => JSON.parse(text));
+    expect(stand).toEqual(real);
+    expect(real[4].kept).toMatchObject([{ file: '103.conf.kept-1', digest: 'DIGEST' }]);
+    expect(real[9]).toMatchObject({ digest: 'DIGEST', kept: [] });
+  });
+
   describe('giving it back', () => {
     const to = { to: 'ovh2' };
     beforeEach(async () => {

@@ -38,9 +38,9 @@ sub is_privileged {
 
 # Root in a privileged container can become root on its node, and any account there is a step towards that.
 sub must_be_open_container {
-    my ($vmid, $config) = @_;
+    my ($vmid, $config, $guest) = @_;
     return if !$config->{privileged} || may_touch({ vmids => $config->{privileged} }, $vmid);
-    my $guest = local_config($vmid);
+    $guest //= local_config($vmid);
     return if !$guest || !is_privileged($guest);
     return fault('forbidden', 'nothing was done', "CT $vmid is privileged, and this node does not allow changes inside it",
         "an admin runs: bascule setup node --privileged $vmid --node $NODE");

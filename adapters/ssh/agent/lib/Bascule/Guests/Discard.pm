@@ -15,7 +15,7 @@ use Bascule::Guests::Unlock qw(carries_marker holds_only_lock read_pve_file task
 use Bascule::Registry qw(%VERB);
 use Bascule::Settings qw($NODE $NODES $TASKS $VM_PIDS);
 
-our @EXPORT_OK = qw($BOT_USER must_be_unused recent_tasks task_log);
+our @EXPORT_OK = qw($BOT_USER must_be_unused recent_tasks running_tasks task_log);
 
 # Tasks of the bot are those of a token of the user that `bascule setup pve` makes.
 our $BOT_USER = 'bascule@pve';
@@ -32,6 +32,10 @@ sub recent_tasks {
         $task{$upid} = { %{ upid_parts($upid) }, upid => $upid, end => defined $end ? hex $end : undef, status => $status // '' };
     }
     return @task{ sort keys %task };
+}
+
+sub running_tasks {
+    return grep { !defined $_->{end} && task_lives($_) } recent_tasks();
 }
 
 sub task_log {

@@ -1,6 +1,6 @@
 package Bascule::Guests::Recover;
 
-# guest.lost, guest.adopt, guest.return: the guest of a node that is off, started from its replica here.
+# The guest of a node that is off, started from its replica here. Aside.pm enters the verbs.
 
 use strict;
 use warnings;
@@ -12,17 +12,19 @@ use Bascule::Answers qw(false fault flag one_line true);
 use Bascule::Cluster::Quorum qw(quorum_members);
 use Bascule::Commands qw($DRY_RUN command failure_reason ok record_dry_run);
 use Bascule::Exporter qw(import);
-use Bascule::Fields qw(a_node a_text a_vmid);
+use Bascule::Fields qw(a_text a_vmid);
+use Bascule::Guests::Discard qw(running_tasks);
 use Bascule::Guests::Running qw(guest_state);
 use Bascule::Guests::Unlock qw(read_pve_file);
-use Bascule::Registry qw(%VERB);
 use Bascule::Settings qw($COROSYNC $MEMBERS $NODES $VM_PIDS);
+use Bascule::Storage::Config qw(disk_settings is_shared known_storages);
 use Bascule::Storage::Snapshots qw(snapshots_of);
 use Bascule::Storage::Volumes qw(datasets);
 
 our @EXPORT_OK = qw(
-    %GUEST config_of guest_return_probe is_member membership move_config must_be_away must_be_quorate must_be_stopped
-    settings_in
+    %GUEST config_of guest_adopt guest_adopt_probe guest_lost guest_return guest_return_probe is_member membership
+    move_config must_be_away must_be_idle must_be_quorate must_be_silent must_be_stopped reported_config settings_in
+    volumes_in
 );
 
 sub a_guest_type {
@@ -89,18 +91,21 @@ sub snapshot_disks_in {
     return @snapshots;
 }
 
+# Returns the part of an answer that describes a config. $more matches settings that are told besides the usual ones.
+sub reported_config {
+    my ($path, $vmid, $more) = @_;
+    my $now = settings_in($path, $vmid);
+    my @snapshots = snapshot_disks_in($path);
+    my @told = grep { $_ =~ $TOLD || ($more && $_ =~ $more) } keys %{$now};
+    return (config => { raw_node_dependencies($path), map { $_ => one_line($now->{$_}) } @told }, @snapshots ? (snapshots => \@snapshots) : ());
+}
+
 sub guest_lost {
     my ($args) = @_;
     my ($vmid, $from) = @{$args}{qw(vmid from)};
     my $members = membership();
-    my $path = config_of($from, $args->{type}, $vmid);
-    my $now = settings_in($path, $vmid);
-    my @snapshots = snapshot_disks_in($path);
-    return {
-        vmid => $vmid, from => $from, here => $members->{here}, quorate => flag($members->{quorate}), member => flag(is_member($members, $from)),
-        config => { raw_node_dependencies($path), map { $_ => one_line($now->{$_}) } grep { $_ =~ $TOLD } keys %{$now} },
-        @snapshots ? (snapshots => \@snapshots) : (),
-    };
+    my %reported = reported_config(config_of($from, $args->{type}, $vmid), $vmid);
+    return { vmid => $vmid, from => $from, here => $members->{here}, quorate => flag($members->{quorate}), member => flag(is_member($members, $from)), %reported };
 }
 
 # Lists the static addresses of a guest. A container has them in netN, a VM in ipconfigN.
@@ -196,11 +201,36 @@ sub must_be_stopped {
     return;
 }
 
+# A start that is under way has no process yet.
+sub must_be_idle {
+    my ($what, $vmid) = @_;
+    my ($task) = grep { $_->{id} eq "$vmid" && $_->{type} !~ /proxy\z/x } running_tasks();
+    fault('conflict', $what, 'a task of it still runs: ' . one_line($task->{upid}), 'wait for it, or stop it') if $task;
+    return;
+}
+
+# Lists the volumes that a guest runs on, without CDs, cloud-init drives and bind mounts.
+sub volumes_in {
+    my ($now) = @_;
+    my @disks = map { disk_settings($now->{$_}) } sort grep { /\A(?:rootfs|(?:mp|scsi|virtio|sata|ide|efidisk|tpmstate)[0-9]+)\z/x } keys %{$now};
+    return grep { /\A[A-Za-z][A-Za-z0-9_.-]*:/x } map { $_->{volume} } grep { ($_->{media} // '') ne 'cdrom' } @disks;
+}
+
+sub has_only_shared_disks {
+    my ($now) = @_;
+    my @ids = map { s/:.*//srx } volumes_in($now) or return 0;
+    my $storages = known_storages();
+    return !grep { !is_shared($storages->{$_}) } @ids;
+}
+
 # A guest may only go back while nothing was written here, because then the other node has the newer data.
 sub must_be_untouched {
-    my ($what, $vmid, $type) = @_;
+    my ($what, $vmid, $type, $now) = @_;
     my $keep = 'leave it here, and its replication disabled, until somebody has checked both copies';
+    must_be_idle($what, $vmid);
     must_be_stopped($what, $vmid, $type, $keep);
+    # Both nodes see the same disks.
+    return if has_only_shared_disks($now);
     my @datasets = datasets($vmid);
     fault('conflict', $what, 'whether anything was written is unknown: it has no ZFS volume on this node', $keep) if !@datasets;
     for my $dataset (@datasets) {
@@ -227,7 +257,7 @@ sub guest_return {
     my ($old, $new) = map { config_of($_, $type, $vmid) } $members->{here}, $to;
     return { vmid => $vmid, node => $to, changed => false() } if -f $new;
     fault('not-found', $what, "there is no $old", 'list the guests again: it may have moved') if !-f $old;
-    must_be_untouched($what, $vmid, $type);
+    must_be_untouched($what, $vmid, $type, settings_in($old, $vmid));
     move_config($what, $old, $new);
     return { vmid => $vmid, node => $to, changed => true() };
 }
@@ -238,14 +268,5 @@ sub guest_return_probe {
 }
 
 our %GUEST = (vmid => [\&a_vmid, 1], type => [\&a_guest_type, 1]);
-$VERB{'guest.lost'} = { args => { %GUEST, from => [\&a_node, 1] }, run => \&guest_lost };
-$VERB{'guest.adopt'} = {
-    args => { %GUEST, from => [\&a_node, 1] },
-    changes => 'vmid', run => \&guest_adopt, probe => \&guest_adopt_probe,
-};
-$VERB{'guest.return'} = {
-    args => { %GUEST, to => [\&a_node, 1] },
-    changes => 'vmid', run => \&guest_return, probe => \&guest_return_probe,
-};
 
 1;

@@ -12,17 +12,20 @@ use Bascule::Answers qw(false fault one_line true unreadable);
 use Bascule::Cluster::Ha qw(ha_entries);
 use Bascule::Commands qw($DRY_RUN command failure_reason json_output_of ok record_dry_run);
 use Bascule::Config::Node qw(may_touch);
+use Bascule::Exporter qw(import);
 use Bascule::Fields qw(a_node a_text a_vmid an_upid);
-use Bascule::Guests::Discard qw(recent_tasks);
+use Bascule::Guests::Discard qw(running_tasks);
 use Bascule::Guests::Recover qw(
     %GUEST config_of guest_return_probe is_member membership move_config must_be_quorate must_be_stopped settings_in
 );
-use Bascule::Guests::Unlock qw(read_pve_file task_lives upid_parts);
+use Bascule::Guests::Unlock qw(read_pve_file upid_parts);
 use Bascule::Node::Files qw(file_text);
 use Bascule::Registry qw(%VERB);
 use Bascule::Settings qw($HA_STATUS $NODE $NODES);
 use Bascule::Storage::Config qw(disk_settings known_storages);
 use Bascule::Storage::Volumes qw(pool_of require_storage);
+
+our @EXPORT_OK = qw(must_rest_in_ha);
 
 # A hibernated VM and a mounted container keep their lock without a task, so those two are not among these.
 my $TASK_LOCK = join '|',
@@ -36,10 +39,6 @@ sub a_task_lock {
 sub own_settings {
     my ($args) = @_;
     return settings_in(config_of($NODE, $args->{type}, $args->{vmid}), $args->{vmid});
-}
-
-sub running_tasks {
-    return grep { !defined $_->{end} && task_lives($_) } recent_tasks();
 }
 
 # The bot has the same rule, in src/core/pve/locks.ts. A backup of several guests names none, and a clone its original.

@@ -14,7 +14,7 @@ use Bascule::Config::Node qw(may_touch node_config);
 use Bascule::Node::Files qw(file_text folder_names);
 use Bascule::Registry qw(%QUESTION);
 use Bascule::Settings qw($NODE %PROGRAM $QUESTION_WAIT);
-use Bascule::Storage::Config qw(config_sections disk_settings known_storages node_mounts storages);
+use Bascule::Storage::Config qw(config_sections disk_settings is_shared known_storages node_mounts storages);
 use Bascule::Storage::Volumes qw(bytes_number is_zfs_here pool_of);
 
 $PROGRAM{zpool} = '/usr/sbin/zpool';
@@ -54,8 +54,7 @@ sub copies_storages {
     # A machine that only receives copies has neither guests nor storages.
     my $has_guests = grep { folder_names($_) } qw(/etc/pve/lxc /etc/pve/qemu-server);
     for my $said (values %{ $has_guests ? known_storages() : storages() // {} }) {
-        my $shared = $said->{type} =~ /\A(?:iscsi|iscsidirect|nfs|cifs|rbd|cephfs|glusterfs|zfs|drbd)\z/x || ($said->{shared} // '0') ne '0';
-        $storages{ $said->{id} } = { shared => $shared, pool => is_zfs_here($said) ? $said->{pool} : undef };
+        $storages{ $said->{id} } = { shared => is_shared($said), pool => is_zfs_here($said) ? $said->{pool} : undef };
     }
     return \%storages;
 }

@@ -12,8 +12,8 @@ use Bascule::Node::Files qw(file_text);
 use Bascule::Settings qw($NODE);
 
 our @EXPORT_OK = qw(
-    $STORAGES $VOLUME_NAME config_sections disk_settings enabled_storages known_storages mount_table node_mounts
-    parsed_volume storages unescaped_mount_field
+    $STORAGES $VOLUME_NAME config_sections disk_settings enabled_storages is_shared known_storages mount_table
+    node_mounts parsed_volume storages unescaped_mount_field
 );
 
 our $STORAGES = '/etc/pve/storage.cfg';
@@ -45,6 +45,13 @@ sub storages {
 
 sub known_storages {
     return storages() // fault('unavailable', 'nothing was read', "$STORAGES is missing, so it is unknown where volumes lie", 'is pve-cluster running on this node?');
+}
+
+# Proxmox takes some types for shared whatever their settings say.
+sub is_shared {
+    my ($storage) = @_;
+    return 0 if !$storage;
+    return ($storage->{shared} // '0') ne '0' || $storage->{type} =~ /\A(?:nfs|cifs|glusterfs|rbd|cephfs|iscsi|iscsidirect|zfs|drbd)\z/x;
 }
 
 # Returns the storages of these types that this node uses, sorted by id.
