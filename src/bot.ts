@@ -214,6 +214,7 @@ export class Bot {
         await this.#wired.reminders.tick();
         this.#wired.lapses.tick();
         this.#wired.boots.tick();
+        this.#wired.laterProtection.tick();
         await this.#wired.override.tick();
         await this.runner.wake();
         this.schedules.tick();
@@ -269,6 +270,7 @@ export class Bot {
     await this.#tickLoop;
     await this.#wired.lapses.settled();
     await this.#wired.boots.settled();
+    await this.#wired.laterProtection.settled();
     await this.incidents.settled();
     await this.offerChecks.settled();
     await this.#wired.anchors.stop();

@@ -48,7 +48,9 @@ export class ProxmoxWriter implements ClusterWriter {
     if (!isApiCall(call)) throw notAnApiCallError(this.name);
     if (call.members) return changeBackupJobMembers(this.#client, call, call.members);
     if (call.replaces) return replaceGuestSetting(this.#client, call, call.replaces);
-    const { data } = await this.#client.send(await this.#withMarkedBackup(await this.#withNotes(call)));
+    const complete = await this.#withMarkedBackup(await this.#withNotes(call));
+    if (!complete) return { already: true };
+    const { data } = await this.#client.send(complete);
     if (readUpid(data)) return { upid: data as string };
     if (data === 'OK' && call.path.endsWith('/vzdump')) failAsNotBackedUp(this.name, call);
     if (call.method !== 'PUT' && call.path.startsWith('/nodes/') && !WITHOUT_TASK.test(call.path)) {
@@ -72,11 +74,13 @@ export class ProxmoxWriter implements ClusterWriter {
     return { ...call, params: { ...call.params, description } };
   }
 
-  async #withMarkedBackup({ markedBackup, ...call }: ApiCall): Promise<ApiCall> {
+  /** Resolves undefined if the backup's protection is as wanted. During a verification, the call would be refused. */
+  async #withMarkedBackup({ markedBackup, ...call }: ApiCall): Promise<ApiCall | undefined> {
     if (!markedBackup) return call;
     const { node, storage, vmid, marker } = markedBackup;
     const rows = await fetchAnswer(this.#client, apiReads.backups(node, storage, vmid), StorageContentAnswer);
     const found = rows.find(({ notes }) => hasMarker(notes, marker));
+    if (found && Number(found.protected) === call.params['protected']) return undefined;
     if (found) return { ...call, path: call.path + apiPath(found.volid) };
     return fail('not-found', {
       what: `${this.name}: no backup was changed`,

@@ -1,5 +1,6 @@
 import { genericContentType } from '../../../src/core/pve/content-types.ts';
-import { lacksManifest } from '../cluster/backups.ts';
+import { BACKUP_IS_LOCKED, endDueVerification, lacksManifest } from '../cluster/backups.ts';
+import { nowInSeconds } from '../cluster/clock.ts';
 import type { SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import { hasNewestRules, runsPve93 } from '../cluster/versions.ts';
 import { digestOf } from '../cluster/world.ts';
@@ -99,6 +100,7 @@ function listContent(call: RouteCall): unknown[] {
     .filter((volume) => call.params.content === undefined || volume.content === call.params.content)
     .filter((volume) => call.params.vmid === undefined || volume.vmid === Number(call.params.vmid))
     .filter((volume) => mayReadVolume(call, storage, volume))
+    .map((volume) => endDueVerification(volume, nowInSeconds(call.world.clock)))
     .map((volume) => ({ ...volumeRow(volume), vtype: runsPve93(call.node) ? VTYPES[volume.content] : undefined }));
 }
 
@@ -150,7 +152,9 @@ function updateBackup(call: RouteCall): null {
   const volume = call.world.volumesOn(call.node.name, storage.id).find((each) => each.volid === volid);
   if (!volume) throw serverError(`volume '${volid}' does not exist`);
   volume.notes = call.params['notes'] ?? volume.notes;
-  if (call.params.protected !== undefined) volume.protected = call.params.protected === '1';
+  if (call.params.protected === undefined) return null;
+  if (endDueVerification(volume, nowInSeconds(call.world.clock)).verifying) throw serverError(BACKUP_IS_LOCKED);
+  volume.protected = call.params.protected === '1';
   return null;
 }
 

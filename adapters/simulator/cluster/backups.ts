@@ -86,3 +86,16 @@ export function requireAllChunks(backup: SimulatedVolume, run: { log(line: strin
   run.log(`${backup.volid.slice(-17)} : Decoding error (36) : Restored data doesn't match checksum`);
   throw new Error("command 'set -o pipefail && zstd -q -d -c' failed: exit code 1");
 }
+
+/** What Proxmox VE passes on when the Backup Server cannot get the lock of a backup (PBS 3.4 and 4.2, source). */
+export const BACKUP_IS_LOCKED = '400 Bad Request';
+
+/** Verify New Snapshots leaves its result once its time is over. `now` is in epoch seconds. */
+export function endDueVerification(backup: SimulatedVolume, now: number): SimulatedVolume {
+  if (!backup.verifying || now < backup.verifying.until) return backup;
+  const start = backup.verifying.since.toString(16).toUpperCase();
+  const upid = `UPID:pbs:00000001:00000001:00000001:${start}:verify:main:root@pam:`;
+  backup.verification = { upid, state: backup.damage || backup.brokenFile ? 'failed' : 'ok' };
+  delete backup.verifying;
+  return backup;
+}

@@ -233,6 +233,8 @@ export interface SimulatedStorage {
   isDisabled?: boolean;
   /** Its Backup Server refuses new backups with this error. */
   writeError?: string;
+  /** Its datastore has Verify New Snapshots, and a verification takes so many seconds. */
+  verifiesNewFor?: number;
 }
 
 export interface SimulatedBackupJob {
@@ -334,6 +336,8 @@ export interface SimulatedVolume {
   /** The bad chunks, each with its file. Without a path, every file is affected. */
   damage?: readonly { chunk: 'lost' | 'corrupt'; path?: string }[];
   verification?: { state: 'ok' | 'failed'; upid: string };
+  /** A verification holds its lock, so its protection cannot be changed. Epoch seconds. */
+  verifying?: { since: number; until: number };
   /** The backup has separate archives for metadata and for data. */
   split?: boolean;
   /** The folders that the backup lacks, because its client could not read them. */

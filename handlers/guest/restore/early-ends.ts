@@ -1,3 +1,4 @@
+import { describeKeptBackup, keptBackupOf } from '../../../src/core/backups/kept-backups.ts';
 import type { CommandOffer } from '../../../src/core/chat/card.ts';
 import type { CardWithOffers } from '../../../src/core/commands/command.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
@@ -6,7 +7,7 @@ import { RUNNING_STATES, type RunRecord } from '../../../src/core/plans/request.
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { restoredGuestType } from './copy-cards.ts';
-import { restoreInPlaceResult, safetyBackupOf, startOffer } from './in-place-cards.ts';
+import { restoreInPlaceResult, startOffer } from './in-place-cards.ts';
 import type { InPlaceIntent } from './intent.ts';
 
 /** An overwrite can end at any step. These cards say in what state that leaves the guest, and offer the step that fits. */
@@ -34,11 +35,15 @@ export function restoredButNotStartedCard(plan: Overwrite, run: RunRecord): Card
 /** Adds to the card of a run that is under way, has failed, or has an unknown result. */
 export function overwriteProgress(plan: Overwrite, run: RunRecord): Progress | undefined {
   if (!plan.intent.replaces || run.steps.length === 0) return undefined;
-  const safety = safetyBackupOf(plan, run);
-  if (RUNNING_STATES.includes(run.state)) return safety ? { lines: [`Safety backup: ${safety}`] } : undefined;
-  const progress = describeEarlyEnd(plan, run, safety);
+  const safety = keptBackupOf(plan, run.steps);
+  const trouble = safety?.trouble ? [`Safety backup: ${describeKeptBackup(safety)}`] : [];
+  if (RUNNING_STATES.includes(run.state))
+    return safety && { lines: safety.trouble ? trouble : [`Safety backup: ${safety.volid}`] };
+  const { lines = [], offers } = describeEarlyEnd(plan, run, safety?.trouble === 'gone' ? undefined : safety?.volid);
   // A run whose result is unknown holds its guest until somebody closes it.
-  return run.state === 'in-doubt' ? { lines: progress.lines?.slice(0, 1) } : progress;
+  return run.state === 'in-doubt'
+    ? { lines: [...lines.slice(0, 1), ...trouble] }
+    : { lines: [...lines, ...trouble], offers };
 }
 
 /** The first line is the state of the guest, and the second is the next step. */

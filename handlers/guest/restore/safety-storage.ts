@@ -8,6 +8,7 @@ import { hasPrivilegeOnPath } from '../../../src/core/pve/token-privileges.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
+import { whyNotEncrypted } from '../../backup/destination/encryption.ts';
 import { assertMayProtect, assertRoomForBackup, listStoredBackups } from '../../backup/destination/storage.ts';
 import { readGuestBackups } from '../../backup/inventory/guest-backups.ts';
 import { buildsOnDoubtfulBackup } from '../../backup/inventory/owners.ts';
@@ -64,6 +65,8 @@ export async function chooseSafetyStorage(request: SafetyRequest, context: PlanC
   for (const storage of soundFirst) {
     if (unreadOn && (await mayShareDatastore(storage, unreadOn, context))) continue;
     try {
+      const why = await whyNotEncrypted(storage, { backups, jobs }, context);
+      if (why) throwRefusal('conflict', { why, next: RESTORE_A_COPY });
       if (unreadOn || !usual.includes(storage.id)) await assertIsSpare(storage, request, context);
       return {
         id: storage.id,

@@ -12,6 +12,7 @@ export interface Backup {
   readonly vmid: number;
   /** No retention rule deletes a protected backup. */
   readonly protected: boolean;
+  readonly isEncrypted?: true;
   /** The result of the last verification on PBS. It is undefined if there was none, or the storage is not PBS. */
   readonly verified?: 'ok' | 'failed' | 'unknown';
   /** When that verification began, in epoch seconds by the server's clock. */

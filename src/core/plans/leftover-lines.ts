@@ -1,3 +1,4 @@
+import { keptBackupIn } from '../backups/kept-backups.ts';
 import type { StoredStep } from '../store/store.ts';
 import { quoteForShell } from '../text/shell-word.ts';
 import { isNodeCall, type PlannedStep } from './plan.ts';
@@ -32,8 +33,10 @@ export function splitLeftovers({ id, plan, left }: Pick<RequestRecord, 'id' | 'p
 /** Describes what a step leaves on purpose. It is undefined if the plan says nothing, or what the step made is not known. */
 export function describeWhatStays({ stays }: PlannedStep, { result }: StoredStep): string | undefined {
   if (!stays?.includes('{made}')) return stays;
-  if (typeof result !== 'string') return undefined;
-  return stays.replaceAll('{made}', () => result);
+  if (typeof result === 'string') return stays.replaceAll('{made}', () => result);
+  // The line is stored when the run ends, so it says nothing of a protection that may change later.
+  const kept = keptBackupIn({ result });
+  return kept && `The safety backup ${kept.volid}.`;
 }
 
 /** Describes what earlier steps made, such as the backup that brings back what a later step may have destroyed. */

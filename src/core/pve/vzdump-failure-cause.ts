@@ -13,6 +13,9 @@ export function failedStepAfterArchive(error: string): StepAfterArchive | undefi
   return undefined;
 }
 
+/** A Backup Server refuses in these words while it verifies the new backup (PBS 3.4 and 4.2, source). */
+export const isRefusedProtection = (error: string): boolean => /^unable to set protected flag - 400\b/.test(error);
+
 /** The hook script of a job is called with the phase behind its path, and that of a guest with its vmid in between. */
 const HOOK_ERROR =
   /^(?:hookscript error for \d+ on [\w-]+: )?command '(\S*\/)?([^\s/]+) (?:\d+ )?(?:job-\w+|backup-\w+|log-end|pre-\w+|post-\w+)\b[^']*' failed(?:: (.+))?$/;

@@ -49,6 +49,8 @@ export const StorageContentRow = z.object({
   size: maybe(num),
   notes: maybe(text),
   protected: orElse(flag, false),
+  /** The fingerprint of its key, or 1 where an old client has recorded none. */
+  encrypted: maybe(z.union([z.string(), z.number(), z.boolean()])),
   verification: maybe(z.object({ state: maybe(name), upid: maybe(text) })),
 });
 export type StorageContentRow = z.output<typeof StorageContentRow>;
@@ -82,6 +84,7 @@ export function backupsFrom(storage: string, rows: readonly StorageContentRow[])
       notes: row.notes || undefined,
       verified: state === undefined || state === 'ok' || state === 'failed' ? state : 'unknown',
       verifiedAt: readUpid(row.verification?.upid)?.start,
+      ...(row.encrypted ? { isEncrypted: true as const } : {}),
     };
   });
 }

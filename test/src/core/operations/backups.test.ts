@@ -23,6 +23,7 @@ const VOLID = 'backups:backup/a.tar.zst';
 const CONTENT = '/nodes/ovh1/storage/backups/content';
 const stored = (notes?: string) => api(CONTENT, [{ volid: 'backups:backup/b.tar.zst' }, { volid: VOLID, notes }]);
 const ours = stored(`robotoff ${OUR_MARK}`);
+const protectedOne = api(CONTENT, [{ volid: VOLID, notes: OUR_MARK, protected: 1 }]);
 const made = { kind: 'backup-made', ...CT, storage: 'backups' } as const;
 const holding = (...holds: string[]) => ({ ...made, holds });
 const archived = api(
@@ -43,7 +44,9 @@ test.each<Row>([
   ['is absent under another lock after a kill', made, byTask('absent'), task('vzdump', KILLED), config(103, { lock: 'disk' })],
   ['is absent where it has left none', made, byTask('absent'), task('vzdump', KILLED)],
   ['does not take an unread storage for an empty one', made, UNANSWERED, apiFails(CONTENT)],
-  ['names a backup that holds the disks', holding('rootfs'), is('done', '', { result: VOLID }), ours, archived],
+  ['names a backup that holds the disks', holding('rootfs'), is('done', '', { result: VOLID }), protectedOne, archived],
+  ['says that it is not protected yet', holding('rootfs'), is('done', '', { result: { volid: VOLID, trouble: 'unprotected' } }), ours, archived],
+  ['says so too of a job’s protected backup', { ...made, staysProtected: true }, is('done', '', { result: { volid: VOLID, trouble: 'unprotected' } }), ours],
   ['is absent where a disk is left out, or missing', holding('rootfs', 'mp0', 'mp1'), is('absent', 'hold mp0, mp1'), ours, archived],
   ['does not take a task as proof of the disks', holding('rootfs'), byTask('absent'), task('vzdump', OK)],
 ])('the probe backup-made %s', (_name, probe, answer, ...given) =>

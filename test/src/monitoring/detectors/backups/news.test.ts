@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { readVzdumpLog } from '../../../../../src/core/pve/vzdump-log.ts';
 import { dailyReportCard } from '../../../../../src/incidents/daily-report/card.ts';
 import { addToDailyNotes, emptyDailyNotes } from '../../../../../src/incidents/daily-report/notes.ts';
+import { classifyBackupRun } from '../../../../../src/monitoring/detectors/backups/news.ts';
 import { DetectorDriver } from '../../detector-driver.ts';
 import { saidOf } from '../../recorded-cases.ts';
 import { NOW } from '../../sample-resources.ts';
@@ -43,6 +45,18 @@ test('the daily report has each warning of a backup in its own words', () => {
     'Backup warning (101 proxy): old EFI disk',
     'Backup warning (102 proxy): no notes',
   ]);
+});
+
+test.each([
+  ['the bot’s own', "--notes-template 'safety-backup bascule:abcd1234'", '400 Bad Request', 'backup-succeeded'],
+  ['a job’s', '--quiet 1', '400 Bad Request', 'backup-succeeded-with-warnings'],
+  ['the bot’s own', "--notes-template 'bascule:abcd1234'", 'not supported', 'backup-succeeded-with-warnings'],
+])('%s backup (%s) whose protection fails with “%s” is %s', (_, option, error, kind) => {
+  const log = readVzdumpLog([
+    `INFO: starting new backup job: vzdump 110 --protected 1 ${option}`,
+    ...bad(110, `ERROR: Backup of VM 110 failed - unable to set protected flag - ${error}`),
+  ]);
+  expect(classifyBackupRun(log, 'job errors').kind).toBe(kind);
 });
 
 describe('a backup whose archive was written', () => {
