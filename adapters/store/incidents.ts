@@ -1,12 +1,25 @@
 import type { Kysely } from 'kysely';
 import type { Incident, IncidentFilter } from '../../src/core/alerts/incident.ts';
 import { readStoredAlert, withUntypedNews } from '../../src/core/alerts/stored-news.ts';
+import { isReadableAlert, standInForAlert } from '../../src/core/alerts/unreadable-alerts.ts';
+import { parseJson } from '../../src/core/basics/json.ts';
 import { storableText, type Tables } from './schema.ts';
 
 /** Each incident is stored whole as JSON, beside the columns that it is searched by. */
 
-function toIncident({ incident_json }: Tables['incidents']): Incident {
-  const { hasTypedCommands, ...stored } = JSON.parse(incident_json);
+function toIncident(row: Tables['incidents']): Incident {
+  const value = parseJson(row.incident_json);
+  if (!isReadableAlert(value)) {
+    const state = row.state === 'resolved' ? 'resolved' : 'open';
+    return standInForAlert({
+      id: row.id,
+      cluster: row.cluster,
+      state,
+      openedAt: row.opened_at,
+      changedAt: row.changed_at,
+    });
+  }
+  const { hasTypedCommands, ...stored }: Incident & { hasTypedCommands?: true } = value;
   const incident = readStoredAlert(stored);
   return hasTypedCommands ? incident : withUntypedNews(incident);
 }

@@ -3,7 +3,7 @@ import { fail } from '../../src/core/failure.ts';
 import type { AuditSealer } from '../../src/core/store/audit-chain.ts';
 import { readAuditHead } from './audit.ts';
 import type { StoreLocation } from './location.ts';
-import { migrate } from './migrations.ts';
+import { prepareStore } from './migrations.ts';
 import { acquireLeaderSession, openPostgres } from './postgres.ts';
 import { examinePostgres } from './postgres-checks.ts';
 import { asStoreNotOpened, storeNotOpenedError } from './postgres-problems.ts';
@@ -17,7 +17,7 @@ export { SqlStore } from './sql-store.ts';
 export type AuditSealerFactory = (wasSealed: boolean) => AuditSealer;
 export type { StoreLocation };
 
-/** Opens and migrates the store. Without a sealer the audit is chained, but not sealed. */
+/** Opens the store, which is migrated when this process takes the lead. Without a sealer the audit is chained, but not sealed. */
 export async function openStore(location: StoreLocation, sealerOf?: AuditSealerFactory): Promise<SqlStore> {
   if ('url' in location) return openPostgresStore(location.url, sealerOf);
   return openSqliteStore(location.file, sealerOf);
@@ -28,7 +28,7 @@ async function openPostgresStore(url: string, sealerOf?: AuditSealerFactory): Pr
   try {
     const [problem] = (await examinePostgres(url)).problems;
     if (problem) throw storeNotOpenedError(problem);
-    await migrate(db, 'postgres');
+    await prepareStore(db, 'postgres');
     const acquireLead: AcquireLead = (onLost) => acquireLeaderSession(url, onLost);
     return new SqlStore('postgres', db, acquireLead, undefined, await sealerFor(db, sealerOf));
   } catch (error) {
@@ -49,7 +49,7 @@ async function openSqliteStore(file: string, sealerOf?: AuditSealerFactory): Pro
   let db: Kysely<Tables> | undefined;
   try {
     db = openSqlite(file);
-    await migrate(db, 'sqlite');
+    await prepareStore(db, 'sqlite');
     // The process that has locked the file leads. The lock is released when the store closes, whether it led or not.
     const acquireLead: AcquireLead = async () => ({ release: () => undefined });
     return new SqlStore('sqlite', db, acquireLead, fileLock.release, await sealerFor(db, sealerOf));

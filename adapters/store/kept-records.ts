@@ -1,4 +1,5 @@
 import type { Kysely, Transaction } from 'kysely';
+import { parseJson } from '../../src/core/basics/json.ts';
 import type { KeptRecord } from '../../src/core/store/kept-records.ts';
 import { storableText, type Tables } from './schema.ts';
 
@@ -7,7 +8,8 @@ import { storableText, type Tables } from './schema.ts';
 const toRecord = (row: Tables['books']): KeptRecord => ({
   shelf: row.shelf,
   key: row.key,
-  value: JSON.parse(row.value_json),
+  // Damaged text fits no schema, so its reader names the record, and the others of the shelf stay readable.
+  value: (parseJson(row.value_json) ?? row.value_json) as KeptRecord['value'],
   run: row.run,
   at: Number(row.at),
 });

@@ -11,6 +11,7 @@ import type {
 } from '../../src/core/store/spread.ts';
 import { LostLead, type Store } from '../../src/core/store/store.ts';
 import { createLetterStore, queueLetter } from './letters.ts';
+import { needsMigration } from './migrations.ts';
 import { LEADER_LOCK, type LockSession, openLockSession } from './postgres.ts';
 import { isDueBy } from './requests.ts';
 import type { Tables } from './schema.ts';
@@ -59,11 +60,13 @@ export async function joinMembers(
   const enter = async (session: LockSession) => {
     if (!(await session.tryLock('pg_try_advisory_lock_shared($1)', LEADER_LOCK))) return false;
     if (!(await session.tryLock('pg_try_advisory_lock($1, $2)', MEMBER_LOCK, id))) return false;
+    // No bot migrates while a member holds that lock, but a newer one may have done so just before.
+    if (await needsMigration(db)) return false;
     await session.listen(BELL_CHANNEL, (bell) => onBell(bell === 'work' ? bell : 'letters'));
     await db.deleteFrom('members').where('id', 'not in', livingMemberIds).execute();
     await db
       .insertInto('members')
-      .values({ id, clusters_json: JSON.stringify(clusters) })
+      .values({ id, cluster_names_json: JSON.stringify(clusters) })
       .execute();
     return true;
   };
@@ -116,9 +119,9 @@ async function roster(db: Kysely<Tables>): Promise<BotRoster> {
     .orderBy('id')
     .execute();
   return {
-    members: members.map(({ id, clusters_json, silent }) => ({
+    members: members.map(({ id, cluster_names_json, silent }) => ({
       id,
-      clusters: JSON.parse(clusters_json),
+      clusters: JSON.parse(cluster_names_json),
       silentFor: silent ?? undefined,
     })),
     owners: new Map(owners.map(({ cluster, member }) => [cluster, member])),

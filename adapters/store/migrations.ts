@@ -1,5 +1,6 @@
 import { type Kysely, sql } from 'kysely';
 import { fillAuditIndexColumns } from './audit.ts';
+import { migrateToFormat9 } from './format-9/index.ts';
 import type { Tables } from './schema.ts';
 import { enableAutoVacuum } from './shrink.ts';
 
@@ -308,7 +309,10 @@ const MIGRATIONS: readonly Migration[] = [
   addSecondFactors,
   addVotePlaces,
   addIndexesAndSharing,
+  migrateToFormat9,
 ];
+
+export const STORE_FORMAT = MIGRATIONS.length;
 
 /** The process that migrates holds this advisory lock, which is not the leader's. */
 const MIGRATION_LOCK = 0x6261_736d; // "basm"
@@ -318,30 +322,57 @@ export async function schemaVersion(db: Kysely<Tables>): Promise<number> {
   return Number(rows[0]?.version ?? 0);
 }
 
+function assertNotNewer(version: number): void {
+  if (version > STORE_FORMAT)
+    throw new Error(
+      `the store has schema version ${version}, this Bascule knows ${STORE_FORMAT}: start the newer Bascule again`,
+    );
+}
+
+/** Throws when a newer Bascule wrote the store. */
+export async function needsMigration(db: Kysely<Tables>): Promise<boolean> {
+  const version = await schemaVersion(db);
+  assertNotNewer(version);
+  return version < STORE_FORMAT;
+}
+
+/** No release has written an older format, so no bot can be using one. */
+const FIRST_RELEASED_FORMAT = 7;
+
+/**
+ * Creates the tables of a new store, and refuses that of a newer Bascule. A store of an earlier release keeps its format
+ * until this process leads: that release may be using it, or be started again because this one fails on its config.
+ */
+export async function prepareStore(db: Kysely<Tables>, kind: 'sqlite' | 'postgres'): Promise<void> {
+  const version = await db.transaction().execute((tx) => lockVersion(tx, kind));
+  if (version < FIRST_RELEASED_FORMAT) await migrate(db, kind);
+  else if (kind === 'sqlite') await enableAutoVacuum(db);
+}
+
+/** Reads the format, which nobody else can change until the transaction ends. Throws when a newer Bascule wrote it. */
+async function lockVersion(tx: Kysely<Tables>, kind: 'sqlite' | 'postgres'): Promise<number> {
+  // On an empty PostgreSQL two processes would make the same table at once, which `if not exists` does not prevent.
+  if (kind === 'postgres') await sql`select pg_advisory_xact_lock(${MIGRATION_LOCK})`.execute(tx);
+  await sql`create table if not exists schema_version (one integer primary key, version integer not null)`.execute(tx);
+  await sql`insert into schema_version (one, version) values (1, 0) on conflict do nothing`.execute(tx);
+  // The update takes the row's lock, so two starting processes migrate one after the other.
+  const { rows } = await sql<{
+    version: number;
+  }>`update schema_version set version = version where one = 1 returning version`.execute(tx);
+  const version = Number(rows[0]?.version ?? 0);
+  assertNotNewer(version);
+  return version;
+}
+
 /** Brings the schema to a version, by default the newest. Throws when a newer Bascule wrote the store. */
 export async function migrate(
   db: Kysely<Tables>,
   kind: 'sqlite' | 'postgres' = 'sqlite',
-  targetVersion = MIGRATIONS.length,
+  targetVersion = STORE_FORMAT,
 ): Promise<void> {
   for (;;) {
     const done = await db.transaction().execute(async (tx) => {
-      // On an empty PostgreSQL two processes would make the same table at once, which `if not exists` does not prevent.
-      if (kind === 'postgres') await sql`select pg_advisory_xact_lock(${MIGRATION_LOCK})`.execute(tx);
-      await sql`create table if not exists schema_version (one integer primary key, version integer not null)`.execute(
-        tx,
-      );
-      await sql`insert into schema_version (one, version) values (1, 0) on conflict do nothing`.execute(tx);
-      // The update takes the row's lock, so two starting processes migrate one after the other.
-      const { rows } = await sql<{
-        version: number;
-      }>`update schema_version set version = version where one = 1 returning version`.execute(tx);
-      const version = Number(rows[0]?.version ?? 0);
-      if (version > MIGRATIONS.length) {
-        throw new Error(
-          `the store has schema version ${version}, this Bascule knows ${MIGRATIONS.length}: start the newer Bascule again`,
-        );
-      }
+      const version = await lockVersion(tx, kind);
       // A new SQLite file has nothing to lose, so it gets all migrations at once and waits for the disk only once.
       const isNewFile = version === 0 && kind === 'sqlite';
       const nextVersion = isNewFile ? targetVersion : Math.min(targetVersion, version + 1);

@@ -1,5 +1,7 @@
 import type { Kysely } from 'kysely';
 import type { QueuedWebhook, StoredMonitoring } from '../../src/core/alerts/news.ts';
+import { isReadableNews } from '../../src/core/alerts/unreadable-alerts.ts';
+import { parseJson } from '../../src/core/basics/json.ts';
 import { toMs } from '../../src/core/basics/time-units.ts';
 import { packJson, unpackJson } from './packed-json.ts';
 import { storableText, type Tables } from './schema.ts';
@@ -18,7 +20,10 @@ export async function loadMonitoring(db: Kysely<Tables>, cluster: string): Promi
   if (!row) return undefined;
   // Monitoring reports a memory without a version as unreadable, and starts without it.
   const memory = await unpackJson(row.memory_json).catch(() => ({}));
-  return { at: Number(row.at), memory, untaken: JSON.parse(row.untaken_json) };
+  const untaken = parseJson(row.untaken_json);
+  // The memory takes these news for told. Without it, the detectors find their problems again.
+  if (!Array.isArray(untaken) || !untaken.every(isReadableNews)) return { at: Number(row.at), memory: {}, untaken: [] };
+  return { at: Number(row.at), memory, untaken };
 }
 
 /**

@@ -84,11 +84,11 @@ export interface Tables {
     action: string | null;
     guest: string | null;
   };
-  /** This table and `leader` have a single row, whose key `one` is 1. */
+  /** This table and `leader` have a single row. Here its key `one` is 1. */
   audit_head: { one: number; seq: number; hash: string; seal: string };
   settings: { name: string; value: string };
   leader: { one: number; epoch: number };
-  members: { id: number; clusters_json: string };
+  members: { id: number; cluster_names_json: string };
   owners: { cluster: string; member: number; pulse_json: string; guests_json: string; edition: number };
   letters: { id: string; seq: number; reader: 'leader' | 'owner'; cluster: string; topic: string; body_json: string };
   /** The kept records. */

@@ -3,6 +3,7 @@ import type { JoinOptions } from '../../src/core/store/spread.ts';
 import { LostLead, type Store } from '../../src/core/store/store.ts';
 import { recountRequestsAndVotes } from './counts.ts';
 import type { JoinedMember, OwnerFence } from './members.ts';
+import { migrate, needsMigration } from './migrations.ts';
 import { asStoreNotOpened } from './postgres-problems.ts';
 import type { Tables } from './schema.ts';
 import { limitIdleTransaction } from './transactions.ts';
@@ -56,6 +57,8 @@ export class WriteGate {
     if (!lock) return false;
     try {
       if (hasSessionEnded) return false;
+      // While this process waited, a newer one may have led. An older one may have led until now.
+      if (await needsMigration(this.#db)) await migrate(this.#db, this.#kind);
       const epoch = await this.#beginEpoch();
       // An owner may not know yet that its session has ended.
       await this.#db.deleteFrom('owners').execute();
@@ -71,13 +74,14 @@ export class WriteGate {
   }
 
   async #beginEpoch(): Promise<number> {
-    const raiseEpoch = sql<{ epoch: number }>`update leader set epoch = epoch + 1 where one = 1 returning epoch`;
+    const raiseEpoch = sql<{ epoch: number }>`update leader set epoch = epoch + 1 returning epoch`;
     const { rows } = await raiseEpoch.execute(this.#db);
     await recountRequestsAndVotes(this.#db, this.#kind);
     return Number(rows[0]?.epoch);
   }
 
   async join(joining: JoinOptions, createStore: (gate: WriteGate) => Store) {
+    if (!(await this.#migrateForMembers())) return undefined;
     const { joinMembers } = await import('./members.ts');
     const onSessionLost = (why: string) => {
       this.#epoch = -1;
@@ -87,6 +91,19 @@ export class WriteGate {
       createStore(new WriteGate(this.#kind, this.#db, async () => undefined, fence)),
     );
     return this.#joined?.membership;
+  }
+
+  /** Members of the older release use the store until the last of them has stopped. Resolves false until then. */
+  async #migrateForMembers(): Promise<boolean> {
+    try {
+      if (!(await needsMigration(this.#db))) return true;
+      const lock = await this.#acquireLead(() => undefined);
+      if (!lock) return false;
+      await migrate(this.#db, this.#kind).finally(() => lock.release());
+      return true;
+    } catch (error) {
+      throw asStoreNotOpened(error);
+    }
   }
 
   /** Runs a transaction that any process may make, whether it leads or not. */
@@ -128,8 +145,9 @@ export class WriteGate {
 
   async #assertMayWrite(tx: Tx): Promise<void> {
     if (this.#fence) return this.#fence(tx);
-    const { rows } =
-      await sql`update leader set epoch = epoch where one = 1 and epoch = ${this.#epoch} returning epoch`.execute(tx);
+    const { rows } = await sql`update leader set epoch = epoch where epoch = ${this.#epoch} returning epoch`.execute(
+      tx,
+    );
     if (rows.length === 0) throw new LostLead('another process leads now; this one stops writing');
   }
 

@@ -1,7 +1,7 @@
 import { ALERT_KEYS } from '../core/alerts/alert-keys.ts';
 import type { Incident } from '../core/alerts/incident.ts';
 import type { News, NewsKind, Severity } from '../core/alerts/news.ts';
-import { hasTrait, KINDS } from '../core/alerts/news-kinds.ts';
+import { hasTrait, kindInfo } from '../core/alerts/news-kinds.ts';
 import { severityRank } from '../core/alerts/severity.ts';
 import { MINUTE, toMs, toSeconds } from '../core/basics/time-units.ts';
 
@@ -16,7 +16,7 @@ export const isForDailyReport = ({ kind, phase }: News): boolean => phase === 'n
 /** Such news never open an incident, but they may be a line of one that is open. */
 export const neverOpensIncident = (news: News): boolean => isForDailyReport(news) || news.severity === 'info';
 
-export const groupOfKind = (kind: NewsKind) => KINDS[kind].group;
+export const groupOfKind = (kind: NewsKind) => kindInfo(kind).group;
 
 /** Returns the node whose outage an alert is about. News of many kinds join that alert, so only its key tells. */
 export const nodeOfAlertKey = (key: string): string | undefined => ALERT_KEYS.node.read(key)?.node;

@@ -2,7 +2,7 @@ import type { Config } from '../config/schema.ts';
 import type { Incident } from '../core/alerts/incident.ts';
 import { guestsWithProblem } from '../core/alerts/members.ts';
 import type { Severity } from '../core/alerts/news.ts';
-import { kindWithAliases } from '../core/alerts/news-kinds.ts';
+import { kindWithAliases, kindWithFormerName } from '../core/alerts/news-kinds.ts';
 import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import type { ChatService, Platform } from '../core/chat/platforms.ts';
@@ -100,7 +100,9 @@ export function whyRouteRejects(route: RouteFilters, incident: Incident, findGue
 
 function acceptsKinds(route: RouteFilters, incident: Incident): boolean {
   if (route.kinds.length === 0) return true;
-  const kinds = [incident.kind, ...incident.news.map(({ kind }) => kind)].flatMap(kindWithAliases);
+  const kinds = [incident.kind, ...incident.news.map(({ kind }) => kind)]
+    .flatMap(kindWithFormerName)
+    .flatMap(kindWithAliases);
   return kinds.some((kind) => route.kinds.some((pattern) => matchesKindPattern(pattern, kind)));
 }
 

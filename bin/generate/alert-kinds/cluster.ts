@@ -82,13 +82,16 @@ export const HA = {
   'service-relocated-after-start-failure': [['HA moved a guest because it did not start.', 'warning', AFTER_A_DAY]],
   'ha-move-failing': [
     ['HA failed to move a guest three times in a row.', 'warning', 'The guest moves, or HA stops trying for 10 min.'],
+  ],
+  'ha-may-not-start': [
     [
-      'A guest [may not start](what-is-checked.md#guests-that-would-come-back) where HA would take it. A silence with `kind:` does not cover this.',
+      'A guest [may not start](what-is-checked.md#guests-that-would-come-back) where HA would take it.',
       'warning',
       'It would start, or HA no longer moves it.',
     ],
   ],
   'ha-disarmed': [['HA is disarmed.', 'notice', 'HA is armed.']],
+  'ha-can-start': { reports: 'The end of `ha-may-not-start`.' },
   'ha-armed': { reports: 'The end of `ha-disarmed`.' },
   'ha-failback': { reports: 'HA moved a guest back to its preferred node.' },
   'ha-master-changed': { reports: 'Another node became the HA master.' },
@@ -194,16 +197,16 @@ export const BACKUPS = {
   'backup-not-covered': [['A guest is in no backup job. New guests get a day.', 'warning', 'It is in a job.']],
   'system-disk-left-out': [
     ['A backup or replica lacks the disk that its guest starts from.', 'warning', 'The newest one has that disk.'],
+  ],
+  'mount-not-backed-up': [
     [
       'Only Proxmox’s default leaves a mount point out of backups. Nobody is mentioned.',
       'warning',
       'It is in a backup, or has `backup=0`.',
     ],
   ],
-  'backup-verify-failed': [
-    ['A verify job on a Backup Server failed.', 'error', 'The backups verify or are gone.'],
-    ['A `backup test` failed. This mentions nobody.', 'warning', 'A test of that guest passes.'],
-  ],
+  'backup-verify-failed': [['A verify job on a Backup Server failed.', 'error', 'The backups verify or are gone.']],
+  'backup-test-failed': [['A `backup test` failed. This mentions nobody.', 'warning', 'A test of that guest passes.']],
   'backup-sync-failed': [['A sync job on a Backup Server failed.', ['warning', 'error'], JOB_SUCCEEDS]],
   'datastore-gc-failed': [
     ['Garbage collection on a Backup Server failed, warned or missed chunks.', ['warning', 'error'], JOB_SUCCEEDS],
@@ -228,7 +231,9 @@ export const BACKUPS = {
   'backup-covered': { reports: 'The end of `backup-not-covered`.' },
   'system-disk-included': { reports: 'The end of `system-disk-left-out`.' },
   'backup-recent': { reports: 'The end of `backup-too-old` or `backup-hangs`.' },
-  'backup-verify-finished': { reports: 'A verify job succeeded, or a failed `backup test` has passed.' },
+  'backup-verify-finished': { reports: 'A verify job succeeded.' },
+  'backup-test-passed': { reports: 'The end of `backup-test-failed`.' },
+  'mount-backed-up': { reports: 'The end of `mount-not-backed-up`.' },
   'backup-sync-finished': { reports: 'A sync job succeeded.' },
   'datastore-gc-finished': { reports: 'Garbage collection succeeded.' },
   'datastore-prune-finished': { reports: 'A prune job succeeded.' },
@@ -289,6 +294,7 @@ export const MONITORING = {
     ],
   ],
   'bot-trouble': [
+    ['A stored alert cannot be read.', 'warning', 'Somebody closes it.'],
     ['A channel takes no posts, or a chat refuses the bot’s token.', ['warning', 'critical'], 'Posts work.'],
     ['No commands arrive from a chat for 5 min, although posts work.', 'error', 'They arrive.'],
     ['An API token or its user expires within 14 days.', ['warning', 'error'], 'It has a later date.'],

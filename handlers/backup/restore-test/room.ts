@@ -2,7 +2,7 @@ import { isAccepted } from '../../../src/core/alerts/accepted.ts';
 import { ALERT_KEYS } from '../../../src/core/alerts/alert-keys.ts';
 import { openMembers } from '../../../src/core/alerts/members.ts';
 import type { News } from '../../../src/core/alerts/news.ts';
-import { isKind, KINDS } from '../../../src/core/alerts/news-kinds.ts';
+import { isKind, kindInfo } from '../../../src/core/alerts/news-kinds.ts';
 import { exceeds } from '../../../src/core/alerts/severity.ts';
 import { secondsForTest } from '../../../src/core/backups/restore-tests/duration.ts';
 import { MIB } from '../../../src/core/basics/byte-units.ts';
@@ -118,5 +118,5 @@ function troublesNode({ incident, kind, node: about, nodes = [], severity }: New
   if (about !== node && !nodes.includes(node)) return false;
   if (kind === 'host-trouble') return isError || incident === ALERT_KEYS.ofNode.of({ node, matter: 'load' });
   if (kind === 'drive-trouble') return isError;
-  return KINDS[kind].topic === 'node' || isKind(kind, 'zfs-degraded', 'san-trouble');
+  return kindInfo(kind).topic === 'node' || isKind(kind, 'zfs-degraded', 'san-trouble');
 }

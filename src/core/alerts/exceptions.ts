@@ -1,11 +1,10 @@
 import { DAY, MINUTE, toMs } from '../basics/time-units.ts';
 import type { AcceptedState, Exception, ExceptionSubject, Expectation } from './exception-record.ts';
-import { hasTrait, isKind, KINDS, kindWithAliases, type NewsKind } from './news-kinds.ts';
+import { hasTrait, isKind, kindInfo, kindWithAliases, type NewsKind } from './news-kinds.ts';
 import type { Outcome } from './outcome.ts';
 import { isKeyOf, type JudgedAlert, type Problem, problemOfOutcome, problemsOfAlert } from './problems.ts';
 import { type Seen, whatWasSeen } from './seen-states.ts';
 import { exceeds } from './severity.ts';
-import { isSurvivalKey } from './survival-text.ts';
 import { isWorse, type Reach, wasToldBefore } from './worse.ts';
 
 export type { AcceptedState, Exception, ExceptionSubject, Expectation };
@@ -79,7 +78,7 @@ function judge(exception: Exception, problem: Problem): Verdict | undefined {
 function mustBeTold(exception: Exception, problem: Problem, seen: Seen | undefined): boolean {
   if (problem.alwaysTold.length === 0) return false;
   if (!seen || hasTrait(problem.kind, 'unsilenceable')) return true;
-  const isTyped = exception.kind === problem.kind && KINDS[problem.kind].topic !== 'node';
+  const isTyped = exception.kind === problem.kind && kindInfo(problem.kind).topic !== 'node';
   // A node that HA is about to reset is no past event that somebody could have taken note of.
   return !isTyped && (problem.kind === 'quorum-lost' || !wasToldBefore(seen, problem));
 }
@@ -97,7 +96,7 @@ const isForHours = ({ since, until }: Exception) => until !== undefined && until
 /** A failure with an end, or anything for some hours, is still to be mended. */
 function isOnlyPutOff(exception: Exception, { kind }: Problem): boolean {
   if (exception.until === undefined || kind === 'backup-not-covered') return false;
-  return ['backup', 'datastore', 'replication'].includes(KINDS[kind].topic) || isForHours(exception);
+  return ['backup', 'datastore', 'replication'].includes(kindInfo(kind).topic) || isForHours(exception);
 }
 
 /** Whether the problem is about the exception's subject, or `follows` from the absence of that. */
@@ -123,10 +122,8 @@ function withSameSpace(exception: Exception, { kind, datastore }: Problem): Exce
 
 export function isAbout(subject: ExceptionSubject, problem: Problem): boolean {
   const isAmong = <T>(wanted: T | undefined, ...found: readonly T[]) => wanted === undefined || found.includes(wanted);
-  // A guest that HA may not start only borrows its kind. Whoever names that kind means the moves that fail.
-  const kinds = isSurvivalKey(problem.key) ? [] : kindWithAliases(problem.kind);
   return (
-    isAmong(subject.kind, ...kinds) &&
+    isAmong(subject.kind, ...kindWithAliases(problem.kind)) &&
     isAmong(subject.node, ...problem.nodes) &&
     isAmong(subject.vmid, problem.vmid) &&
     isAmong(subject.storage, ...problem.storages, subject.datastore || subject.job ? problem.server : undefined) &&
@@ -157,7 +154,8 @@ function followsFromNode(exception: Exception, problem: Problem): boolean {
   if (problem.isAbsence) return needs.includes(node) && (isByPerson || isKind(kind, 'cluster-blind', 'quorum-lost'));
   // Whoever takes a node out for some hours may also stop its part of Ceph while it is on.
   if (kind === 'ceph-health' && isByPerson && isForHours(exception)) return needs.includes(node);
-  if (nodeBackFor > (KINDS[kind].topic === 'replication' ? REPLICATION_RESUMES_WITHIN : SETTLES_WITHIN)) return false;
+  if (nodeBackFor > (kindInfo(kind).topic === 'replication' ? REPLICATION_RESUMES_WITHIN : SETTLES_WITHIN))
+    return false;
   return needs.includes(node) || (isKind(kind, ...adds) && news?.severity !== 'critical');
 }
 

@@ -4,7 +4,7 @@ import type { BackupTests } from '../backups/restore-tests/records.ts';
 import { toMs } from '../basics/time-units.ts';
 import type { Card } from '../chat/card.ts';
 import { parseStamp } from '../plans/plan.ts';
-import { endStampSchema, type KeptRecords, readRecords } from '../store/kept-records.ts';
+import { endStampSchema, type KeptRecord, type KeptRecords } from '../store/kept-records.ts';
 import type { SystemReport } from '../systems/systems.ts';
 import { cardTextParts } from '../text/card-text.ts';
 import { listAtMost } from '../text/format.ts';
@@ -155,8 +155,7 @@ export const serverOfSilence = ({ storage }: Pick<Silence, 'storage'>): string |
 /** The records of one silence, in force or not, each with its cluster. */
 export async function readSilenceRecords(kept: Pick<KeptRecords, 'entries'>, id: string) {
   const records = (await kept.entries(SILENCE_RECORDS)).filter(({ key }) => key === id || key.startsWith(`${id}/`));
-  const silences = await readRecords({ entries: async () => records }, SILENCE_RECORDS, silenceSchema);
-  return records.map(({ key, value }, index) => ({ key, value, silence: toSilence(silences[index]!) }));
+  return records.flatMap(({ key, value }) => readSilence({ key, value }).map((silence) => ({ key, value, silence })));
 }
 
 /** Each silence once. Of the records that share an id, that of a Backup Server says best what they cover. */
@@ -175,11 +174,31 @@ export async function readActiveSilences(
   cluster: string,
   now: number,
 ): Promise<readonly Silence[]> {
-  const stored = await readRecords(kept, SILENCE_RECORDS, silenceSchema);
-  return stored
+  return (await kept.entries(SILENCE_RECORDS))
+    .flatMap(readSilence)
     .filter((silence) => silence.cluster === cluster)
-    .map(toSilence)
     .filter(({ until }) => until === undefined || until > now);
+}
+
+export const isReadableSilence = (value: unknown): boolean => silenceSchema.safeParse(value).success;
+
+const silenceRemainsSchema = z.object({
+  cluster: z.string(),
+  by: z.string().catch(''),
+  until: endStampSchema.optional().catch(undefined),
+});
+
+/**
+ * A record that is damaged, or has fields of a later release, must not stop monitoring. Its scope is unknown, so it hides
+ * nothing. As long as it names its cluster, it is listed there and can be ended.
+ */
+function readSilence({ key, value }: Pick<KeptRecord, 'key' | 'value'>): Silence[] {
+  const whole = silenceSchema.safeParse(value).data;
+  if (whole) return [toSilence(whole)];
+  const remains = silenceRemainsSchema.safeParse(value).data;
+  const [id = key] = key.split('/');
+  const reason = 'this version of Bascule cannot read it, so it hides nothing';
+  return remains ? [toSilence({ ...remains, id, alerts: [], reason })] : [];
 }
 
 const toSilence = ({ until, ...scope }: z.output<typeof silenceSchema>): Silence =>
@@ -194,7 +213,7 @@ export function describeSilence({ node, vmid, storage, datastore, job, alerts, k
   if (storage !== undefined) parts.push(server === undefined ? `storage ${storage}` : `backup server ${server}`);
   if (datastore !== undefined) parts.push(`datastore ${datastore}`);
   if (job !== undefined) parts.push(`job ${job}`);
-  if (alerts !== undefined) parts.push(`alert ${listAtMost(alerts, 3)}`);
+  if (alerts !== undefined) parts.push(alerts.length > 0 ? `alert ${listAtMost(alerts, 3)}` : 'nothing');
   if (kind !== undefined) parts.push(kind);
   return parts.join(', ');
 }

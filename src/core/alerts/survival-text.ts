@@ -2,29 +2,13 @@ import type { Card, CardText } from '../chat/card.ts';
 import { cardText } from '../text/card-text.ts';
 import { linesAtMost, listFirstNames } from '../text/format.ts';
 import { guestsPart, vmidAndName } from '../text/parts.ts';
-import { ALERT_KEYS } from './alert-keys.ts';
 import type { GuestName } from './news-facts.ts';
-import { KINDS, type NewsKind } from './news-kinds.ts';
-import { isAboutWholeQuestion, MISSING_MOUNTS_KEY, type Outcome } from './outcome.ts';
+import { isAboutWholeQuestion, type Outcome } from './outcome.ts';
 
 /** Every card names the guests that would not come back in these words. ../ha/survival.ts judges them. */
 
-/**
- * The alert shares its kind with moves that HA has tried in vain. A kind of its own would keep a site from going back
- * a release, since that cannot handle a stored alert whose kind it does not know.
- */
-export const SURVIVAL_KIND = 'ha-move-failing';
-export const SURVIVAL_LABEL = 'HA may NOT START';
 /** All such guests share one card, which mentions nobody. */
 export const SURVIVAL_NEWS = { cause: 'survival', isQuiet: true } as const;
-
-export const isSurvivalKey = (key: string): boolean => ALERT_KEYS.survival.matches(key);
-
-/** The label of an alert's kind, unless it only borrows that. A later release may have stored a kind that is unknown here. */
-export function labelOfAlert(kind: NewsKind, key: string): string {
-  if (key === MISSING_MOUNTS_KEY) return 'Mount point NOT BACKED UP';
-  return isSurvivalKey(key) ? SURVIVAL_LABEL : (KINDS[kind]?.label ?? kind);
-}
 
 const MAX_NAMED = 4;
 const MAX_LINES = 4;

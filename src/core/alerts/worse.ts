@@ -2,7 +2,7 @@ import { DAY, MINUTE, toMs, toSeconds } from '../basics/time-units.ts';
 import { type Absence, type AcceptedState, type Exception, isOngoing, isSpent } from './exception-record.ts';
 import type { Incident } from './incident.ts';
 import type { News } from './news.ts';
-import { hasTrait, isKind, KINDS, type NewsKind } from './news-kinds.ts';
+import { hasTrait, isKind, kindInfo, type NewsKind } from './news-kinds.ts';
 import { type Problem, stateOf } from './problems.ts';
 import { hasGuests, isStorageAbsence, type Seen } from './seen-states.ts';
 import { exceeds } from './severity.ts';
@@ -115,7 +115,7 @@ function hasWorsened({ states: seen, isUnknown }: Seen, problem: Problem, news: 
   const ofKind = seen.filter((state) => state.kind === kind);
   if (ofKind.length > 0) return !ofKind.some(isWithin);
   if (seen.length > 0 && seen.every(({ severity }) => exceeds(news.severity, severity))) return true;
-  if (!['storage', 'system'].includes(KINDS[kind].topic) || isStorageAbsence(kind)) return false;
+  if (!['storage', 'system'].includes(kindInfo(kind).topic) || isStorageAbsence(kind)) return false;
   if (isUnknown) return true;
   // The silence was set before the alert, so it accepts the state in which that began, unless that is critical.
   const first = history.find((earlier) => earlier.kind === kind) ?? news;

@@ -3,7 +3,7 @@ import type { Escalation, Incident } from '../../core/alerts/incident.ts';
 import { applyOrdersToNews } from '../../core/alerts/keep-off.ts';
 import { guestsWithProblem, openMembers } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
-import { hasTrait, isKind, KINDS } from '../../core/alerts/news-kinds.ts';
+import { hasTrait, isKind, kindInfo } from '../../core/alerts/news-kinds.ts';
 import { toSeconds } from '../../core/basics/time-units.ts';
 import type { CommandOffer } from '../../core/chat/card.ts';
 import { ACKNOWLEDGE_LABEL } from '../../core/text/common-words.ts';
@@ -140,7 +140,7 @@ export function offersToFix(
   const forBackups = failedBackupOffers(open);
   if (forBackups.length > 0) return forBackups;
 
-  if (KINDS[incident.kind].topic === 'quorum') return [{ label: 'Show quorum', command: 'quorum', options: {} }];
+  if (kindInfo(incident.kind).topic === 'quorum') return [{ label: 'Show quorum', command: 'quorum', options: {} }];
   return [];
 }
 

@@ -3,9 +3,8 @@ import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
 import { guestsWithProblem } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
-import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
+import { isKind, kindInfo } from '../../core/alerts/news-kinds.ts';
 import { MISSING_MOUNTS_KEY } from '../../core/alerts/outcome.ts';
-import { labelOfAlert } from '../../core/alerts/survival-text.ts';
 import { asText } from '../../core/basics/json.ts';
 import type { Card, CardText, Table } from '../../core/chat/card.ts';
 import { withoutProxmoxLinks } from '../../core/chat/proxmox-links.ts';
@@ -100,11 +99,11 @@ function listSubjects(members: readonly News[]): string {
   return listFirstNames(names, 2);
 }
 
-const isRootCause = ({ kind }: News): boolean => KINDS[kind].topic === 'storage';
+const isRootCause = ({ kind }: News): boolean => kindInfo(kind).topic === 'storage';
 
-export function problemLabel({ kind, facts, incident }: News): string {
+export function problemLabel({ kind, facts }: News): string {
   if (kind === 'storage-full' && Number(facts?.percent) >= 99.5) return 'Storage FULL';
-  return labelOfAlert(kind, incident);
+  return kindInfo(kind).label;
 }
 
 function subjectNames(news: News): readonly string[] {
@@ -140,7 +139,7 @@ function datastoreTask({ facts }: News) {
 
 /** One datastore may have several rows, so each names its task, and so may a guest with several replicas. */
 function rowName(news: News): string {
-  if (KINDS[news.kind].topic === 'replication' && news.to) return `${describeNewsSubject(news)} to ${news.to}`;
+  if (kindInfo(news.kind).topic === 'replication' && news.to) return `${describeNewsSubject(news)} to ${news.to}`;
   const { task, target } = datastoreTask(news) ?? {};
   if (!task || !target) return describeNewsSubject(news);
   return news.jobId ? `${task} ${news.jobId}, ${target}` : `${task}, ${target}`;

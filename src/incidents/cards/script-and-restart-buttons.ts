@@ -1,6 +1,7 @@
 import type { Config } from '../../config/schema.ts';
 import { guestsWithProblem } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
+import { kindWithFormerName } from '../../core/alerts/news-kinds.ts';
 import type { CommandOffer } from '../../core/chat/card.ts';
 import { shortUnitName } from '../../core/node-program/node-allowances.ts';
 import { isScriptTarget, scriptCommandName, type UnitRule } from '../../core/site/site-scripts.ts';
@@ -56,7 +57,8 @@ function unitOffers({ facts, guest }: News, rules: readonly UnitRule[]): readonl
 }
 
 function scriptOffers(name: string, script: DeclaredScript, news: News): readonly CommandOffer[] {
-  if (!script.alerts.some((pattern) => matchesKindPattern(pattern, news.kind))) return [];
+  const kinds = kindWithFormerName(news.kind);
+  if (!script.alerts.some((pattern) => kinds.some((kind) => matchesKindPattern(pattern, kind)))) return [];
   // An empty value makes the button ask for it.
   const required = Object.entries(script.options).filter(([, option]) => option.default === undefined);
   const asked = Object.fromEntries(required.map(([option]) => [option, '']));

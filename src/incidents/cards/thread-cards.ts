@@ -3,7 +3,6 @@ import { worded } from '../../core/alerts/advice.ts';
 import { type AdviceLine, type Incident, withoutAge } from '../../core/alerts/incident.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { hasTrait, isKind } from '../../core/alerts/news-kinds.ts';
-import { isSurvivalKey } from '../../core/alerts/survival-text.ts';
 import type { Card } from '../../core/chat/card.ts';
 import { canonicalJson } from '../../core/plans/plan.ts';
 import { cardTextAsString } from '../../core/text/card-text.ts';
@@ -23,7 +22,8 @@ import { currentThreadLines, showsOnlyTitle, withAdvisingLines } from './thread-
 export function newsForThread(incident: Incident, news: readonly News[]): readonly News[] {
   const isSharedNetworkCard =
     incident.news.some(isNetworkFault) && incident.news.some((item) => item.incident !== incident.key);
-  if (groupOfKind(incident.kind) !== undefined || isSharedNetworkCard || isSurvivalKey(incident.key)) return [];
+  if (groupOfKind(incident.kind) !== undefined || isSharedNetworkCard || incident.kind === 'ha-may-not-start')
+    return [];
   // The card of a link that is known to drop says all there is to say.
   if (incident.repeats && isAboutLinks(incident)) return [];
   const [first] = incident.news;

@@ -1,7 +1,7 @@
 import type { Escalation, Incident } from '../../core/alerts/incident.ts';
 import { guestsWithProblem } from '../../core/alerts/members.ts';
 import type { News, Severity } from '../../core/alerts/news.ts';
-import { hasTrait, KINDS } from '../../core/alerts/news-kinds.ts';
+import { hasTrait, kindInfo } from '../../core/alerts/news-kinds.ts';
 import { SEVERITIES } from '../../core/alerts/severity.ts';
 import { hasSeverityAtLeast } from '../kinds.ts';
 import { isDataAtRisk, isSystemNews } from './system-groups.ts';
@@ -59,7 +59,7 @@ function problemNames(news: News): string[] {
   const { kind, guest } = news;
   if (hasTrait(kind, 'followUp')) return [];
   // Guests that merely suffer from a pool or a node are not problems of their own.
-  const isAboutGuests = guest !== undefined || KINDS[kind].topic === 'backup' || KINDS[kind].topic === 'guest';
+  const isAboutGuests = guest !== undefined || kindInfo(kind).topic === 'backup' || kindInfo(kind).topic === 'guest';
   if (!isAboutGuests) return [kind];
   return [kind, ...guestsWithProblem(news).map(({ vmid }) => `${kind} ${vmid}`)];
 }

@@ -21,7 +21,7 @@ export async function readExceptions(
   const { store, clock } = parts;
   const now = clock.now();
   const records = await store.keptRecords(SILENCE_RECORDS);
-  const setAt = new Map(records.map(({ value, at }) => [(value as Pick<Silence, 'id'>).id, at]));
+  const setAt = new Map(records.map(({ value, at }) => [(value as Partial<Silence> | null)?.id, at]));
   const silences = await readActiveSilences({ entries: async () => records }, cluster, now);
   const downtimes = known?.downtimes ?? (await readPlannedDowntimes(store, cluster, [], now));
   const nodes = await Promise.all(

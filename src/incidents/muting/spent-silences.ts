@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { closingNews, isAboutPastEvent } from '../../core/alerts/closing.ts';
 import { type AcceptedState, endsWithItsProblem, isOngoing, isSpent } from '../../core/alerts/exception-record.ts';
 import { allowsAbsentNode, type Exception, REPLICATION_RESUMES_WITHIN } from '../../core/alerts/exceptions.ts';
-import { type Incident, SILENCE_RECORDS, type Silence } from '../../core/alerts/incident.ts';
+import { type Incident, isReadableSilence, SILENCE_RECORDS, type Silence } from '../../core/alerts/incident.ts';
 import { guestsWithProblem, openMembers } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { problemsOfAlert } from '../../core/alerts/problems.ts';
@@ -41,6 +41,7 @@ export function newsOfClosings(
 export async function endSpentSilences(parts: IncidentParts): Promise<void> {
   const { store, clock } = parts;
   for (const { shelf, key, value: stored, run, at: since } of await store.keptRecords(SILENCE_RECORDS)) {
+    if (!isReadableSilence(stored)) continue;
     const silence = stored as unknown as StoredSilence;
     const isOver = (await isGuestGone(silence, since, parts)) || (await hasClosed(silence, since, parts));
     const value = (isOver ? null : await withEnds(silence, since, parts)) as Json;

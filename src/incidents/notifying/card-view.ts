@@ -1,6 +1,5 @@
 import type { Escalation, Incident } from '../../core/alerts/incident.ts';
 import { openMembers } from '../../core/alerts/members.ts';
-import { isSurvivalKey } from '../../core/alerts/survival-text.ts';
 import type { Card, CardButton } from '../../core/chat/card.ts';
 import type { StoredOffer } from '../../core/store/store.ts';
 import { alertCardKey, incidentKeyPrefix, reminderKey } from '../../messages/keys.ts';
@@ -66,7 +65,8 @@ export async function withOffers(
 ) {
   // The check of an offer is a plan every five minutes, which lists storages. An alert about the set-up may stay for
   // months, and monitoring has just found its cure itself.
-  const judge = isSurvivalKey(incident.key) ? undefined : parts.offerChecks?.judgeFor(incident.cluster, incident.id);
+  const judge =
+    incident.kind === 'ha-may-not-start' ? undefined : parts.offerChecks?.judgeFor(incident.cluster, incident.id);
   const wanted = { ...written, offers: incidentOffers(incident, scene, parts.known, judge, about) };
   const checked = judge ? withoutRefusedOffers(wanted, judge) : wanted;
   const { offers: possible, ...card } = (await parts.setups?.fit(incident.cluster, checked)) ?? checked;

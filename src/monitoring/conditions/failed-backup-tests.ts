@@ -29,8 +29,7 @@ type Told = { readonly vmid: number; readonly why: string };
 
 export const failedBackupTestsDetector = defineCondition<Memory, Told>({
   name: 'failed backup tests',
-  // The last release cannot read an alert of a kind that it does not know.
-  kinds: { bad: 'backup-verify-failed', ok: 'backup-verify-finished' },
+  kinds: { bad: 'backup-test-failed', ok: 'backup-test-passed' },
   postsAgainOn: ['why'],
   hasNoDuration: true,
   initialMemory: { failed: [], macs: {}, tested: [] },

@@ -36,7 +36,7 @@ const WAIT_FOR_OTHERS = MINUTE;
 
 export const forgottenMountsDetector = defineCondition<Memory, Told>({
   name: 'forgotten mounts',
-  kinds: { bad: 'system-disk-left-out', ok: 'system-disk-included' },
+  kinds: { bad: 'mount-not-backed-up', ok: 'mount-backed-up' },
   postsAgainOn: ['parts'],
   hasNoDuration: true,
   initialMemory: { guests: {} },

@@ -2,7 +2,7 @@ import { worded } from '../../core/alerts/advice.ts';
 import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
 import { type DetectorWorld, endsAs } from '../../core/alerts/news.ts';
 import type { Outcome } from '../../core/alerts/outcome.ts';
-import { SURVIVAL_KIND, SURVIVAL_LABEL, SURVIVAL_NEWS } from '../../core/alerts/survival-text.ts';
+import { SURVIVAL_NEWS } from '../../core/alerts/survival-text.ts';
 import { DAY, MINUTE } from '../../core/basics/time-units.ts';
 import { ARM_HA, HA_DISARMED_KEY } from '../../core/ha/ha.ts';
 import type { SurvivalCheck, SurvivalVerdict } from '../../core/ha/survival-check.ts';
@@ -44,7 +44,7 @@ const FAILURE_SHOWN_AFTER = 15 * MINUTE;
 
 export const survivalDetector = defineCondition<Memory, Told>({
   name: 'survival',
-  kinds: { bad: SURVIVAL_KIND, ok: SURVIVAL_KIND },
+  kinds: { bad: 'ha-may-not-start', ok: 'ha-can-start' },
   postsAgainOn: ['why'],
   hasNoDuration: true,
   initialMemory: {},
@@ -120,7 +120,7 @@ function troubleOf(verdict: SurvivalVerdict, isFirst: boolean, open: Readonly<Op
   const { guest, why } = outcome;
   const key = ALERT_KEYS.survival.of(guest);
   const isFromBefore = open[key]?.told?.isFromBefore ?? isFirst;
-  const title = cardText`${SURVIVAL_LABEL} ${guestPart(guest)} if its node fails`;
+  const title = cardText`HA may NOT START ${guestPart(guest)} if its node fails`;
   return [
     {
       key,

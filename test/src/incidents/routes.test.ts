@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { kindWithFormerName, type NewsKind } from '../../../src/core/alerts/news-kinds.ts';
 import { expectedReason } from '../../../src/incidents/muting/stages.ts';
 import { type AlertRoute, routesForIncident, withRouteMentions } from '../../../src/incidents/routes.ts';
 import { news, of } from './failover/failover-samples.ts';
@@ -34,6 +35,19 @@ describe('routes', () => {
     const hangs = news({ kind: 'share-trouble', severity: 'warning', incident: 'storage/share/nas' });
     expect(to([route({ ...at('s'), kinds: ['storage-*'] })], of(hangs))).toEqual(['s']);
     expect(expectedReason(of(hangs), [{ source: 'silence', kind: 'storage-offline', reason: '' }])).toBeDefined();
+  });
+
+  test.each([
+    ['backup-test-failed', 'backup-verify-failed'],
+    ['backup-test-failed', 'backup-verify-*'],
+    ['mount-not-backed-up', 'system-*'],
+    ['ha-may-not-start', 'ha-move-failing'],
+  ] as const)('%s still reaches a channel for %s, but no silence of its former kind hides it', (kind, pattern) => {
+    const alert = of(news({ kind, severity: 'warning', incident: 'guest/1/x' }));
+    expect(to([route({ ...at('s'), kinds: [pattern] })], alert)).toEqual(['s']);
+    const silenceOf = (silenced: NewsKind) =>
+      expectedReason(alert, [{ source: 'silence', kind: silenced, reason: '' }]);
+    expect(kindWithFormerName(kind).filter(silenceOf)).toEqual([kind]);
   });
 
   test('an error that matches no channel goes to the first one, and a warning to none', () => {

@@ -12,6 +12,7 @@ export const LEFT_OUT: Readonly<Record<string, readonly NewsKind[]>> = {
     'vpn-ok', 'share-ok', 'kubernetes-ok', 'host-ok', 'host-back', 'system-backup-ok', 'site-ok', 'copy-ok',
     'certificate-ok', 'updates-available', 'test', 'ct-created', 'guest-up', 'guest-service-ok', 'cluster-seen',
     'monitored-again', 'system-disk-included', 'bot-ok', 'backup-node-died',
+    'ha-can-start', 'mount-backed-up', 'backup-test-passed',
   ],
   'It is a stage or the aftermath of a node’s outage. The stories judge the alert of the node, up to its failover.': [
     'node-reboot', 'node-fencing-started', 'node-fenced', 'fencing-stalled', 'ha-failover', 'ha-failover-failed',
@@ -33,6 +34,7 @@ export const LEFT_OUT: Readonly<Record<string, readonly NewsKind[]>> = {
   'It is a notice, which calls nobody even without an exception.': ['node-maintenance', 'ha-disarmed', 'system-backup-missing'],
   'It has one severity and one subject, like the lock or the QDevice that take part.': [
     'votes-unexpected', 'ha-move-failing', 'replication-never-run',
+    'ha-may-not-start', 'mount-not-backed-up', 'backup-test-failed',
   ],
   'It is always told, which test/src/core/alerts/exceptions.test.ts checks for each source.': ['guest-runs-twice', 'unfinished-receive'],
   'It is about the bot, so no state of the cluster gives a verdict.': ['not-monitored', 'bot-trouble', 'store-outdated'],

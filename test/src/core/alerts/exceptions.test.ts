@@ -3,7 +3,6 @@ import { acceptedStates, subjectOfAlert } from '../../../../src/core/alerts/exce
 import type { Absence, AcceptedState } from '../../../../src/core/alerts/exception-record.ts';
 import { applyExceptions, type Exception } from '../../../../src/core/alerts/exceptions.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
-import { SURVIVAL_KIND } from '../../../../src/core/alerts/survival-text.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../../../../src/core/basics/time-units.ts';
 import { expectedReason } from '../../../../src/incidents/muting/stages.ts';
 import { backup, lived, node } from '../../incidents/grouping/sample-news.ts';
@@ -101,9 +100,9 @@ test.each<[string, Said, Said]>([
   expect(applyExceptions(exceptions, alertOf(worse))).toBeUndefined();
 });
 
-test('a guest that HA may not start and a move that fails share a kind, but no silence', () => {
+test('a guest that HA may not start and a move that fails share no silence', () => {
   const move: Said = { kind: 'ha-move-failing', incident: 'ha/ct:1/move', guest: { vmid: 1 } };
-  const weak: Said = { kind: SURVIVAL_KIND, incident: 'guest/1/failover', guest: { vmid: 1 } };
+  const weak: Said = { kind: 'ha-may-not-start', incident: 'guest/1/failover', guest: { vmid: 1 } };
   const coveredBy = (subject: Partial<Exception>) =>
     [move, weak].filter((said) => applyExceptions([silence(subject)], alertOf(said)));
   const buttonOn = (said: Said) => {

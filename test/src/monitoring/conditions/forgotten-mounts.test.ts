@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { labelOfAlert } from '../../../../src/core/alerts/survival-text.ts';
 import { HOUR, MINUTE } from '../../../../src/core/basics/time-units.ts';
 import { outcomesIn } from '../../../../src/monitoring/outcomes.ts';
 import { PlainDetectorDriver } from '../detector-driver.ts';
@@ -86,8 +85,4 @@ test.each([
   site.backsUp(START + 2 * HOUR);
   const ends = [atOnce, site.newsAt(START + 2 * HOUR + MINUTE)].map((news) => news.map(({ phase }) => phase));
   expect(ends).toEqual(when === 'at once' ? [['ends'], []] : [[], ['ends']]);
-});
-
-test('a silence of the alert names a mount point, although the alert has the kind of a missing system disk', () => {
-  expect(labelOfAlert('system-disk-left-out', 'backup-mounts')).toBe('Mount point NOT BACKED UP');
 });

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { demoWorld } from '../../../../adapters/simulator/cluster/demo-world.ts';
 import type { WorldSpec } from '../../../../adapters/simulator/cluster/types.ts';
-import { isSurvivalKey } from '../../../../src/core/alerts/survival-text.ts';
 import { MONITORING_STARTED } from '../../../../src/core/text/common-words.ts';
 import { OPS, type World, type WorldOptions } from '../../../support/fakes/bot-world.ts';
 import { finishRun, letTimePass } from '../../../support/fakes/small-site.ts';
@@ -22,7 +21,7 @@ async function openSite(options: WorldOptions = {}, edit?: (spec: WorldSpec) => 
 }
 
 const alerts = async (world: World) =>
-  (await world.store.incidents({ cluster: 'off' })).filter(({ key }) => isSurvivalKey(key));
+  (await world.store.incidents({ cluster: 'off' })).filter(({ kind }) => kind === 'ha-may-not-start');
 
 async function verdicts(world: World) {
   const outcomes = (await world.bot.incidents.outcomes('off')).filter(({ question }) => question === 'survival');
