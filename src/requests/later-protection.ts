@@ -1,4 +1,5 @@
 import type { BasicParts } from '../config/basic-parts.ts';
+import type { News } from '../core/alerts/news.ts';
 import type { Backup } from '../core/backups/backups.ts';
 import {
   asStepResult,
@@ -16,11 +17,13 @@ import type { ProbeOfKind } from '../core/plans/probe.ts';
 import { LOCK_HOLDING_STATES, type RequestRecord } from '../core/plans/request.ts';
 import { readJsonSetting } from '../core/store/json-setting.ts';
 import type { StoredStep } from '../core/store/store.ts';
+import { keptBackupAlertKey, keptBackupNews } from './kept-backup-alert.ts';
 import { Rounds } from './rounds.ts';
 
 interface Parts extends Pick<BasicParts, 'config' | 'store' | 'clock' | 'onBroken'> {
   readonly clusters: ReadonlyMap<string, ClusterConnection>;
   readonly redraw: (id: string) => Promise<void>;
+  readonly report: (cluster: string, news: readonly News[]) => Promise<unknown>;
 }
 
 type Made = ProbeOfKind<'backup-made'>;
@@ -83,12 +86,21 @@ export class LaterProtection extends Rounds<Parts> {
   }
 
   async #checkBackup(request: RequestRecord, row: StoredStep, made: Made): Promise<boolean> {
-    const { clock, clusters, redraw, store } = this.parts;
+    const { clock, clusters, redraw, report, store } = this.parts;
     const { cluster, id } = request;
     const before = keptBackupIn(row);
     if (!before?.trouble || !clusters.has(cluster)) return false;
-    const { listed } = isWatchOver(before, clock.now()) ? {} : await this.#protect(cluster, made, before.volid);
+    const { listed, obstacle } = isWatchOver(before, clock.now())
+      ? {}
+      : await this.#protect(cluster, made, before.volid);
     const kept = listed === undefined ? before : judgeKeptBackup(before, listed ?? undefined, clock.now());
+
+    // The alert comes first: once the row says that all is well, nothing looks at this backup again.
+    const open = await store.incidents({ cluster, states: ['open'] });
+    const key = keptBackupAlertKey(id, made.vmid);
+    const shown = open.flatMap(({ news }) => news).findLast(({ incident }) => incident === key);
+    const news = keptBackupNews({ request, made, madeAt: row.endedAt ?? 0, kept, obstacle, shown }, clock.now());
+    if (news) await report(cluster, [news]);
 
     if (kept.trouble !== before.trouble) {
       const body = { step: row.name, backup: kept.volid, state: kept.trouble ?? 'protected' };

@@ -207,6 +207,10 @@ export const BACKUPS = {
   ],
   'backup-verify-failed': [['A verify job on a Backup Server failed.', 'error', 'The backups verify or are gone.']],
   'backup-test-failed': [['A `backup test` failed. This mentions nobody.', 'warning', 'A test of that guest passes.']],
+  'safety-backup-at-risk': [
+    ['A safety backup is still not protected after six hours.', 'warning', 'It is protected.'],
+    ['It failed its verification, or disappeared, before it was protected.', 'error', 'A day has passed.'],
+  ],
   'backup-sync-failed': [['A sync job on a Backup Server failed.', ['warning', 'error'], JOB_SUCCEEDS]],
   'datastore-gc-failed': [
     ['Garbage collection on a Backup Server failed, warned or missed chunks.', ['warning', 'error'], JOB_SUCCEEDS],
@@ -230,6 +234,7 @@ export const BACKUPS = {
   'backup-node-died': { reports: 'Nothing. The name is accepted, but this event is reported as `backup-aborted`.' },
   'backup-covered': { reports: 'The end of `backup-not-covered`.' },
   'system-disk-included': { reports: 'The end of `system-disk-left-out`.' },
+  'safety-backup-protected': { reports: 'The end of `safety-backup-at-risk`.' },
   'backup-recent': { reports: 'The end of `backup-too-old` or `backup-hangs`.' },
   'backup-verify-finished': { reports: 'A verify job succeeded.' },
   'backup-test-passed': { reports: 'The end of `backup-test-failed`.' },

@@ -1,5 +1,5 @@
-import { expect, test } from 'vitest';
-import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
+import { expect, test, vi } from 'vitest';
+import { HOUR, MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
 import { overwrite } from '../../handlers/guest/restore/overwrite-world.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
@@ -47,4 +47,24 @@ test('no guest waits for a verification, nobody is called, and the protection fo
   await world.restart(() => passes(world, 11 * MINUTE));
   await world.alice.reads('Restored: 200', 'kept until you remove its protection');
   expect([200, 110].map((vmid) => newestOf(world, vmid).protected)).toEqual([true, undefined]);
+});
+
+test('an alert opens for a safety backup that is late, damaged or gone, and ends with its protection', async () => {
+  const world = await openVerifyingSite(7 * HOUR, [110, 115, 200]);
+  for (const vmid of [110, 115, 200]) await overwrite(world, vmid);
+  world.simulator.world.dropVolume(newestOf(world, 115).volid);
+  world.simulator.backups.damage(newestOf(world, 110).volid);
+  passes(world, MINUTE);
+  await world.alice.reads('Safety backup GONE: 115');
+  await world.alice.reads('Restored: 115', 'which is GONE');
+  expect(await alertsAbout(world, /^safety-backup/)).toHaveLength(1);
+
+  passes(world, 6 * HOUR);
+  await world.alice.reads('Safety backup NOT protected: 200');
+  passes(world, HOUR);
+  await world.alice.reads('Safety backup DAMAGED: 110');
+  await world.alice.reads('the safety backup of 200', 'is protected');
+
+  passes(world, 25 * HOUR);
+  await vi.waitFor(async () => expect(await alertsAbout(world, /^safety-backup/)).toEqual([]));
 });

@@ -11,7 +11,7 @@ export const LEFT_OUT: Readonly<Record<string, readonly NewsKind[]>> = {
     'replication-direction-switched', 'storage-ok', 'disk-ok', 'drive-ok', 'zfs-ok', 'ceph-ok', 'san-ok', 'network-ok',
     'vpn-ok', 'share-ok', 'kubernetes-ok', 'host-ok', 'host-back', 'system-backup-ok', 'site-ok', 'copy-ok',
     'certificate-ok', 'updates-available', 'test', 'ct-created', 'guest-up', 'guest-service-ok', 'cluster-seen',
-    'monitored-again', 'system-disk-included', 'bot-ok', 'backup-node-died',
+    'monitored-again', 'system-disk-included', 'safety-backup-protected', 'bot-ok', 'backup-node-died',
     'ha-can-start', 'mount-backed-up', 'backup-test-passed',
   ],
   'It is a stage or the aftermath of a node’s outage. The stories judge the alert of the node, up to its failover.': [
@@ -29,7 +29,7 @@ export const LEFT_OUT: Readonly<Record<string, readonly NewsKind[]>> = {
     'link-down', 'network-trouble', 'vpn-trouble', 'san-trouble', 'share-trouble', 'site-down', 'copy-stale',
     'guest-service-failed', 'host-trouble',
   ],
-  'It takes a guest that the bot has restored, which these sites do not have.': ['guest-beside-copy'],
+  'It takes a guest that the bot has restored, which these sites do not have.': ['guest-beside-copy', 'safety-backup-at-risk'],
   'It takes a Kubernetes cluster, which these sites do not have.': ['kubernetes-trouble'],
   'It is a notice, which calls nobody even without an exception.': ['node-maintenance', 'ha-disarmed', 'system-backup-missing'],
   'It has one severity and one subject, like the lock or the QDevice that take part.': [
