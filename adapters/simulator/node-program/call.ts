@@ -126,6 +126,7 @@ export interface ProgramCall {
   readonly vm?: SimulatedGuest | undefined;
   /** A verb calls this before its first change. A dry run ends there. */
   readonly beginChange: () => void;
+  readonly isDryRun: boolean;
   /** This archive followed the request. */
   readonly archive?: Buffer;
   /** A verb puts here what is to follow its answer. */

@@ -55,7 +55,9 @@ export function setAside(
   const { vmid, from: node } = args;
   mustBeQuorate(call);
   const guest = guestOn(world, node, args);
-  if (!guest && keptConfig(world, node, args, digest)) return { vmid, node, changed: false };
+  const kept = guest ? undefined : keptConfig(world, node, args, digest);
+  if (kept && call.isDryRun) mustBeLost(kept.guest);
+  if (kept) return { vmid, node, changed: false };
   if (!guest) return refuse('not-found', `${node} has no guest ${vmid} of type ${args.type}`);
   mustBeLost(guest);
   mustBeOpen(call, guest);

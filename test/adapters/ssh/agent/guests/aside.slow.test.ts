@@ -73,6 +73,7 @@ describe('a config that is set aside', () => {
     expect(await resultOf(...setAside())).toMatchObject({ changed: true });
     expect(await resultOf(...setAside())).toMatchObject({ changed: false });
     expect((await resultOf(...setAside(OLD, 'probe'))).state).toBe('already');
+    expect((await resultOf(...setAside(OLD, 'dry-run'))).would).toEqual([]);
     expect(files()).toEqual({
       [`${THERE}.kept-1`]: OLD,
       [`${THERE}.kept-1.fw`]: 'old rules\n',
@@ -186,6 +187,8 @@ describe('guards', () => {
     ['nothing is set aside while its node is a member', withOvh2({ online: 1 }), setAside(), 'conflict: is a member'],
     ['nothing is set aside while its node answers', { answering: '10.0.0.2\n' }, setAside(), 'conflict: still answers at'],
     ['nothing is set aside while the guest answers', { answering: '10.1.0.103\n' }, setAside(), 'conflict: the address of guest 103'],
+    ['a dry run hears the guest whose config is kept already', { ...KEPT, [HERE]: RESTORED, answering: '10.1.0.103\n' }, setAside(OLD, 'dry-run'), 'conflict: the address of guest 103'],
+    ['a dry run sees the node of a kept config come back', { ...KEPT, ...withOvh2({ online: 1 }) }, setAside(OLD, 'dry-run'), 'conflict: is a member'],
     ['nothing is set aside without quorum', NO_QUORUM, setAside(), 'conflict: has no quorum'],
     ['another config than the planned one is not set aside', {}, setAside(RESTORED), 'changed: has changed'],
     ['a closed privileged container is not set aside', { ...CLOSED, [THERE]: PRIVILEGED }, setAside(PRIVILEGED), 'forbidden: is privileged'],

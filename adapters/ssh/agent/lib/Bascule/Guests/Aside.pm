@@ -132,13 +132,17 @@ sub set_aside {
     my $members = membership();
     must_be_quorate($what, $members);
     my $config = config_of($from, $args->{type}, $vmid);
-    return { vmid => $vmid, node => $from, changed => false() } if !-f $config && kept_file($config, $args->{aside});
+    my $kept = -f $config ? undef : kept_file($config, $args->{aside});
+    my $unchanged = { vmid => $vmid, node => $from, changed => false() };
+    # A dry run still listens for the node and the guest: it is the last check before the restored guest starts.
+    return $unchanged if $kept && !$DRY_RUN;
     must_be_away($what, $members, $from);
-    my $now = settings_in($config, $vmid);
-    must_be_open_config($args, $config, $limits);
+    my $now = settings_in($kept // $config, $vmid);
+    must_be_open_config($args, $kept // $config, $limits);
     must_be_silent($what, $members, $vmid, $from, $now);
     # The pings took seconds. By now the node may be back, and start the guest itself.
     must_be_away($what, membership(), $from);
+    return $unchanged if $kept;
     fault('changed', $what, 'it has changed since it was read', 'ask again') if digest_of($config) ne $args->{aside};
     keep_config($what, $vmid, $config);
     return { vmid => $vmid, node => $from, changed => true() };
