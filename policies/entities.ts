@@ -143,6 +143,8 @@ export function contextFor(circumstances: PolicyCircumstances, roles: Iterable<s
     noOtherApprover: circumstances.noOtherApprover ?? false,
     revokesNonOperator: circumstances.revokesNonOperator ?? false,
     keepsLostChanges: circumstances.keepsLostChanges ?? false,
+    severalGuests: circumstances.severalGuests ?? false,
+    ownNumber: circumstances.ownNumber ?? false,
     asRequester,
     readonly: circumstances.readonly,
     early: circumstances.early,

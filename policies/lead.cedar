@@ -46,6 +46,7 @@ unless { context.approvals.operator >= 1 || (context.noOtherApprover && context.
 
 // For disruptive work an admin types the target, and an operator needs an admin.
 // A new guest disrupts nothing, so an admin's click confirms it, with the SSH access that it gets as it is created.
+// A click also confirms everyday changes of one guest that lose no data, so that typing is kept for what deserves it.
 // Requesters, the proof of one's own account and keeping a failed node's changes are as under `team`.
 @id("lead.disruptive")
 forbid (principal is Person, action in Action::"disruptive", resource)
@@ -60,6 +61,21 @@ unless
   (context.typed ||
    (context.confirmed && [Action::"ct.create", Action::"vm.create"].contains(action)) ||
    (context.confirmed && action == Action::"ssh.grant" && context.effects.contains("adds-size")))
+}
+unless
+{
+  principal in Role::"admin" && context.confirmed && !context.severalGuests &&
+  ([
+     Action::"ct.migrate",
+     Action::"ct.reboot",
+     Action::"ct.shutdown",
+     Action::"guest.clone",
+     Action::"vm.migrate",
+     Action::"vm.reboot",
+     Action::"vm.shutdown"
+   ].contains(action) ||
+   ([Action::"ct.restore", Action::"vm.restore"].contains(action) && !context.ownNumber) ||
+   ([Action::"ssh.extend", Action::"ssh.grant"].contains(action) && !context.riskCodes.contains("sudo")))
 }
 unless
 {

@@ -47,6 +47,12 @@ const MAX_APPROVALS = 9;
 const keepsLostChanges = ({ plan, partOf: whole = plan }: JudgedRequest): boolean =>
   whole.command === 'replication keep' && !Reflect.get(whole.intent, 'isWithoutOutage');
 
+const isForSeveralGuests = ({ plan, partOf: whole = plan }: JudgedRequest): boolean => (whole.members?.length ?? 1) > 1;
+
+/** The intent of a restore has `replaces` over an existing guest, and `back` for a destroyed one. */
+const restoresUnderOwnNumber = ({ plan, partOf: whole = plan }: JudgedRequest): boolean =>
+  ['replaces', 'back'].some((key) => Reflect.get(whole.intent, key) === true);
+
 /** Asks the policies about every aspect of a plan, with the votes that count. */
 export function judgePlan(request: JudgedRequest, votes: readonly Vote[], judging: Judging): PolicyVerdict {
   const { commands, config, judge, scene, label } = judging;
@@ -68,6 +74,8 @@ export function judgePlan(request: JudgedRequest, votes: readonly Vote[], judgin
       revokesNonOperator: judging.revokesNonOperator,
       namesOthers: judging.namesOthers,
       keepsLostChanges: keepsLostChanges(request),
+      severalGuests: isForSeveralGuests(request),
+      ownNumber: restoresUnderOwnNumber(request),
       confirmed: tally.confirmed || (isPartOfRiskier && tally.approvers > 0),
       ...grantedByOverride(counted, request.fingerprint, config),
       reason: requesterReason({ options, requester, votes: counted }),

@@ -12,8 +12,9 @@ test.each([
   ['ct.list', 'allowed', 'allowed', 'allowed'],
   ['ct.start', 'denied', 'confirmation', 'confirmation'],
   ['ct.create', 'denied', ADMIN, 'confirmation'],
-  ['ct.restore', 'denied', ADMIN, TYPED],
-  ['ssh.grant', 'denied', ADMIN, TYPED],
+  ['ct.restore', 'denied', ADMIN, 'confirmation'],
+  ['ssh.grant', 'denied', ADMIN, 'confirmation'],
+  ['service.restart', 'denied', ADMIN, TYPED],
   ['ct.destroy', 'denied', 'denied', TYPED],
 ])('%s is denied without a role; a viewer gets %s, an operator %s, an admin %s', (action, ...answers) => {
   expect(answersByRole('lead', action)).toEqual(['denied', ...answers]);

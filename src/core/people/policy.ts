@@ -78,6 +78,10 @@ export interface PolicyCircumstances {
   readonly revokesNonOperator?: boolean;
   /** The whole request only keeps the changes on a failed node from being overwritten. */
   readonly keepsLostChanges?: boolean;
+  /** The question is about one guest of a request for a list, tag or pool of them. */
+  readonly severalGuests?: boolean;
+  /** The guest is restored under its own number, and not as a copy. */
+  readonly ownNumber?: boolean;
   /** The command's `person:` is not the one who asks, so the role `requester` does not cover it. */
   readonly namesOthers?: boolean;
   /** Read-only mode is on. */
