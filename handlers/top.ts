@@ -5,26 +5,30 @@ import { GUEST_NOUN } from '../src/core/pve/type-words.ts';
 import { formatPercent, formatUsedOfTotal } from '../src/core/text/format.ts';
 import { lastSeenNodeCard, lastSeenNodeList } from './cluster/last-seen/cards.ts';
 import { describeBusiestGuests } from './node/overview/busiest-guests.ts';
+import { earlierLoadCard } from './node/overview/earlier-load.ts';
 import { readIoDelay } from './node/overview/io-delay.ts';
 import { nodeListCard, nodeState } from './node/overview/list-card.ts';
 import { requireNode } from './operations/preconditions.ts';
-import { nodeOption, optional } from './options/index.ts';
+import { nodeOption, optional, pastTimeOption } from './options/index.ts';
 
 /** Of more nodes, the card has those in trouble and the busiest, and Details has the rest. */
 const MOST_NODE_LINES = 6;
 
 export const top = defineCommand({
   name: 'top',
-  summary: 'The load of the nodes, and the ten busiest guests by CPU, disk and network',
-  examples: ['top', 'top ovh1'],
-  options: { node: optional(nodeOption, 'Only this node and its guests') },
+  summary: 'The load of the nodes, and the ten busiest guests by CPU, memory, disk and network',
+  examples: ['top', 'top ovh1', 'top ovh1 at:03:00'],
+  options: {
+    node: optional(nodeOption, 'Only this node and its guests'),
+    at: optional(pastTimeOption('at', 'An earlier time, such as 03:00 or yesterday 14:30')),
+  },
   positional: ['node'],
   // It has no action of its own, so that a site's policies about the lists hold here too.
   action: 'node.list',
   risk: 'read',
   isSummary: true,
   everyCluster: 'rows',
-  async answer({ node: wanted }, context) {
+  async answer({ node: wanted, at }, context) {
     const { may, reader } = context;
     const [allNodes, allGuests] = await Promise.all([reader.nodes(), reader.guests()]);
     const only =
@@ -38,6 +42,8 @@ export const top = defineCommand({
     const guests = allGuests
       .filter(({ node, type }) => mayList[type] && (!only || node === only.name))
       .map((guest): Guest => (silent.has(guest.node) ? { ...guest, status: 'unknown' } : guest));
+    if (at !== undefined)
+      return refusingAs('The earlier load was not shown', () => earlierLoadCard(at, { guests, nodes, only }, context));
     const card = nodeListCard(nodes, allGuests, context);
     const ofNodes = nodes.toSorted((a, b) => urgency(b) - urgency(a)).map(describeNode);
     if (only?.online) ofNodes.push(`IO delay: ${await readIoDelay(only.name, reader)}`);

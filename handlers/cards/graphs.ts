@@ -1,4 +1,4 @@
-import { DAY, toMs, toSeconds, WEEK } from '../../src/core/basics/time-units.ts';
+import { DAY, HOUR, toMs, toSeconds, WEEK } from '../../src/core/basics/time-units.ts';
 import type { CommandOffer, Fact } from '../../src/core/chat/card.ts';
 import type { Chart, Curve } from '../../src/core/chat/picture.ts';
 import { HISTORY_PERIODS, type HistoryPeriod, type LoadSample } from '../../src/core/cluster/load-history.ts';
@@ -7,7 +7,7 @@ import { formatChartValue } from '../../src/core/text/chart-value.ts';
 import { countOf, formatDayNear } from '../../src/core/text/format.ts';
 import { choiceOption, optional } from '../options/define.ts';
 
-/** A graph card shows the last day, week or month of a guest or node as a picture, and says the same in words. */
+/** A graph card shows the last hour, day, week or month of a guest or node as a picture, and says the same in words. */
 
 export const graphOption = optional(
   choiceOption(HISTORY_PERIODS, { summary: 'A picture of processor, memory, disk and network', example: 'graph:day' }),
@@ -30,7 +30,7 @@ function otherPeriodOffers({ command, options }: ShowCommand, except: HistoryPer
   }));
 }
 
-const PERIOD_SECONDS: Readonly<Record<HistoryPeriod, number>> = { day: DAY, week: WEEK, month: 30 * DAY };
+const PERIOD_SECONDS: Readonly<Record<HistoryPeriod, number>> = { hour: HOUR, day: DAY, week: WEEK, month: 30 * DAY };
 /** A phone is not much wider than this many dots. */
 const MAX_POINTS = 180;
 

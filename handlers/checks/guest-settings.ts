@@ -8,6 +8,7 @@ import { listAtMost } from '../../src/core/text/format.ts';
 import { checkCanBeCreatedOn } from '../guest/placement/new-guest.ts';
 import { mergeVerdicts } from '../guest/placement/verdict.ts';
 import { dangersOfSettings, settingChangesOf } from '../guest/settings/changes.ts';
+import type { SettingChange } from '../guest/settings/row.ts';
 import { rowOfLine, rowOfSetting } from '../guest/settings/table.ts';
 import { type ResizedGuest, resizedGuests } from './changes/resizes.ts';
 
@@ -31,6 +32,7 @@ async function inspectGuest({ guest, values }: ResizedGuest, context: CheckConte
   const found = dangersOfSettings(changes, { config, otherNodes: nodes.filter(({ name }) => name !== guest.node) });
   const replugged = changes.find(({ name }) => name === 'bridge' || name === 'vlan');
   if (replugged) found.push(...(await linkDangers(guest, values[replugged.key] ?? '', context)));
+  found.push(...(await localImageDangers(guest, changes, nodes.length, context)));
   const { risks } = mergeVerdicts([{ against: [], risks: found }]);
   const actions = risks.length > 0 || 'features' in values ? [disruptive('guest.set')] : [];
   if (changes.some((change) => ['VM.Config.CPU', 'VM.Config.Memory'].includes(rowOfSetting(change).privilege)))
@@ -53,4 +55,19 @@ async function linkDangers({ node, type }: Guest, net0: string, { everything }: 
   const says = `This network is missing, or cannot be checked, on ${listAtMost(doubtful, 4)}. The guest may not work there after a migration or failover.`;
   if (doubtful.length > 0) risks.push({ code: 'may-not-move', says });
   return risks;
+}
+
+/** An image on a storage of its node ties the VM to that node. */
+async function localImageDangers(
+  { node }: Guest,
+  changes: readonly SettingChange[],
+  nodeCount: number,
+  { everything }: CheckContext,
+): Promise<PlanDanger[]> {
+  const image = changes.find(({ name, to }) => name === 'cdrom' && to !== 'none')?.to;
+  if (image === undefined || nodeCount < 2) return [];
+  const storage = (await everything.storages(node)).find(({ id }) => image.startsWith(`${id}:`));
+  if (storage?.shared) return [];
+  const says = `${image} is on a local storage. While it is in the drive, the VM cannot migrate, and may not start after a failover.`;
+  return [{ code: 'may-not-move', says }];
 }

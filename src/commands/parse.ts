@@ -3,6 +3,7 @@ import type { ClusterReader, Guest } from '../core/cluster/cluster.ts';
 import { type Command, shownCommandName } from '../core/commands/command.ts';
 import { fail } from '../core/failure.ts';
 import { findPastedUpid } from '../core/pve/task-handle.ts';
+import { isIsoImage } from '../core/pve/volumes.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
 import { stripCommandSurroundings } from '../core/text/command-surroundings.ts';
 import { WAS_NOT_RUN } from '../core/text/common-words.ts';
@@ -132,12 +133,14 @@ function helpCommand(topic: string | undefined, registry: CommandRegistry): Pars
 function splitAtFirstBareWords(tokens: readonly CommandToken[], text: string) {
   const firstWord = tokens.find(isBare);
   if (!firstWord) return { before: text, words: [], after: '' };
-  const nextOption = tokens.find((token) => token.from > firstWord.from && !isBare(token));
+  // After `--cdrom`, what looks like an option may be the id of a volume.
+  const isImage = ({ name, value }: CommandToken) => name !== undefined && isIsoImage(`${name}:${value.split(':')[0]}`);
+  const nextOption = tokens.find((token) => token.from > firstWord.from && !isBare(token) && !isImage(token));
   const end = nextOption?.from ?? text.length;
   const words = tokens.filter(({ from }) => from >= firstWord.from && from < end);
   return {
     before: text.slice(0, firstWord.from),
-    words: words.map(({ value }) => withPlainDashes(value)),
+    words: words.map((token) => (isImage(token) ? text.slice(token.from, token.to) : withPlainDashes(token.value))),
     after: text.slice(end),
   };
 }

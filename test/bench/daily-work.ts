@@ -19,6 +19,7 @@ import { type Row, table } from './table.ts';
 const LINES: Readonly<Record<string, RegExp>> = {
   top: /^3 nodes, all up/,
   'top ovh1': /^Node ovh1 is up/,
+  'top ovh1 at:2h': /^The busiest guests on/,
   'console 300': /^Console of/,
   'snapshot list': /^\d+ snapshots of \d+ guests: /,
   'snapshot delete tag:windows prepatch': /^Approval needed: delete snapshot prepatch of \d+ guests/,

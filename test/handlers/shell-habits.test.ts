@@ -46,6 +46,7 @@ const same: Readonly<Record<string, string>> = {
   'qm set 200 --ipconfig1 ip=10.1.0.9/24,gw=10.1.0.1': 'set vmid:200 card:net1 address:10.1.0.9/24 gateway:10.1.0.1',
   'qm set 200 --net0 virtio,bridge=vmbr1,tag=20': 'set vmid:200 card:net0,virtio bridge:vmbr1 vlan:20 firewall:default rate:default',
   'qm set 200 --sata1 file=none,media=cdrom': 'set vmid:200 cdrom:sata1=none',
+  'qm set 200 --ide0 nas:iso/a.iso,media=cdrom': 'set vmid:200 cdrom:ide0=nas:iso/a.iso',
   'qm set 200 --cdrom none': 'set vmid:200 cdrom:ide2=none',
   'qm set 200 -cores 4': 'vm resize vmid:200 cores:4',
   'pct set 103 --hostname diet': 'ct rename vmid:103 hostname:diet',

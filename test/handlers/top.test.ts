@@ -11,7 +11,14 @@ function topOf(options: Record<string, string>, around: Around = {}) {
   const world = fourNodes();
   world.guests = Array.from({ length: 20 }, (_, n) => ({
     ...world.guests[0]!,
-    ...{ vmid: 300 + n, name: `g${n}`, node: `ovh${1 + (n % 2)}`, cores: 2, cpu: n / 100 },
+    ...{
+      vmid: 300 + n,
+      name: `g${n}`,
+      node: `ovh${1 + (n % 2)}`,
+      cores: 2,
+      cpu: n / 100,
+      memoryUsed: n === 5 ? 900 * MIB : undefined,
+    },
   }));
   return answerOf('top', options, world, around);
 }
@@ -20,11 +27,12 @@ test('top shows ten guests, led by the busiest of each measure', async () => {
   const rates = [traffic(301, { disk: 80 * MIB, network: 0 }), traffic(302, { disk: 0, network: 9 * MIB })];
   const { table, lines } = await topOf({}, { traffic: rates });
   expect(table?.rows).toHaveLength(10);
-  expect(table?.rows.slice(0, 4)).toEqual([
-    ['319 g19', 'ovh2', '19 % of 2 cores', 'unknown', 'unknown'],
-    ['301 g1', 'ovh2', '1 % of 2 cores', '80 MiB/s', '0 B/s'],
-    ['302 g2', 'ovh1', '2 % of 2 cores', '0 B/s', '9 MiB/s'],
-    ['318 g18', 'ovh1', '18 % of 2 cores', 'unknown', 'unknown'],
+  expect(table?.rows.slice(0, 5)).toEqual([
+    ['319 g19', 'ovh2', '19 % of 2 cores', 'unknown', 'unknown', 'unknown'],
+    ['305 g5', 'ovh2', '5 % of 2 cores', '900 MiB', 'unknown', 'unknown'],
+    ['301 g1', 'ovh2', '1 % of 2 cores', 'unknown', '80 MiB/s', '0 B/s'],
+    ['302 g2', 'ovh1', '2 % of 2 cores', 'unknown', '0 B/s', '9 MiB/s'],
+    ['318 g18', 'ovh1', '18 % of 2 cores', 'unknown', 'unknown', 'unknown'],
   ]);
   expect(lines).toContain('Disk and network are averages from the last 30 s, and unknown for 18 guests.');
 });
@@ -38,7 +46,7 @@ test('top of one node leaves out the guests of the others, and hidden ones', asy
 test('an old rate is unknown, and whoever may not list guests gets none', async () => {
   const old = await topOf({}, { traffic: [traffic(301, { disk: MIB, at: NOW / 1000 - 3600 })] });
   expect(old.lines).toContainEqual(expect.stringContaining('Disk and network are unknown'));
-  expect(old.table?.rows[0]).toEqual(['319 g19', 'ovh2', '19 % of 2 cores', '', '']);
+  expect(old.table?.rows[0]).toEqual(['319 g19', 'ovh2', '19 % of 2 cores', 'unknown', '', '']);
   expect((await topOf({}, { may: (action) => action === 'node.list' })).table).toBeUndefined();
 });
 

@@ -28,6 +28,7 @@ import {
   vmidParam,
 } from './param-rules.ts';
 import { cloudInitRules, hardwareRules, requireVmSettingRights, storedVmValue } from './qemu-settings.ts';
+import { diskSizeText } from './resize.ts';
 import { requireTagRights, storedTags } from './tags.ts';
 
 /** Changing a VM's settings. Only those that the commands use are imitated. */
@@ -79,6 +80,7 @@ function applyUpdate(call: RouteCall, guest: SimulatedGuest): void {
   for (const key of settingNames(call).filter((name) => !(hotplugsMemory && name === 'memory'))) {
     if (asksForNewDisk(key, call.params[key])) attachNewDisk(call, guest, key);
     else if (asksForUnusedDisk(guest, key, call.params[key])) attachUnusedDisk(call, guest, key);
+    else if (isCdWithImage(call.params[key])) setGuestSetting(guest, key, withSizeOfImage(call, call.params[key]));
     else if (key === 'tags') setGuestSetting(guest, key, storedTags(call, call.params[key] as string));
     else setGuestSetting(guest, key, storedVmValue(key, call.params[key] as string));
   }
@@ -89,6 +91,15 @@ function applyUpdate(call: RouteCall, guest: SimulatedGuest): void {
   noteConfigWrite(call.world, guest);
   recordEffect(call, 'config', guest.vmid, { node: guest.node });
   if (hotplugsMemory) hotplugMemory(guest, mebibytesIn(call.params.memory));
+}
+
+const isCdWithImage = (line = ''): boolean => /^[\w.-]+:iso\/[^,]+,media=cdrom/.test(line);
+
+/** Proxmox looks the image up, and writes its size into the line. */
+function withSizeOfImage({ world }: RouteCall, line = ''): string {
+  const [volid] = line.split(',');
+  const image = world.volumes.find((volume) => volume.volid === volid);
+  return image ? `${volid},media=cdrom,size=${diskSizeText(image.size)}` : line;
 }
 
 /** A value that cannot be plugged in is refused, and stays pending all the same. The other values of the call hold. */

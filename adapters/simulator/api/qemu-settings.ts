@@ -79,7 +79,7 @@ export function requireVmSettingRights(call: RouteCall, key: string, requireOnVm
   const privilege = PRIVILEGE_BY_KEY.find(([keys]) => keys.test(key))?.[1];
   const isCoveredByNetwork = privilege === 'VM.Config.Cloudinit' && !hasNewestRules(call.world, call.node);
   if (privilege) requireOnVm(isCoveredByNetwork ? 'VM.Config.Network' : privilege);
-  if (call.params[key] === 'none,media=cdrom') requireOnVm('VM.Config.CDROM');
+  if (/^(none|[\w.-]+:iso\/[^,]+),media=cdrom/.test(call.params[key] ?? '')) requireOnVm('VM.Config.CDROM');
   if (key === 'cpu') requireCpuTypeUse(call, call.params.cpu ?? '');
   if (key === 'startup') requirePrivileges(call, '/', 'Sys.Modify');
   if (/^net\d+$/.test(key)) requireBridgeUse(call, call.params[key] ?? '');

@@ -103,6 +103,8 @@ export function setResult(plan: Plan<SetIntent>, run: RunRecord): CardWithOffers
       options: { domain, vmid: target.id, port: String(port) },
     }),
   );
+  for (const { key } of settings.filter(({ name, to }) => name === 'cdrom' && to !== 'none'))
+    offers.push({ label: 'Eject', command: 'set', options: { vmid: target.id, cdrom: `${key}=none` } });
   const subject = `${listChangedSettings(intent)} of ${target.id} ${target.name}`;
   if (unfinished.length === 0)
     return { ...resultCard(`Changed: ${subject}`, run, lines), ...(offers.length > 0 && { offers }) };

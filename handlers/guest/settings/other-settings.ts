@@ -18,7 +18,7 @@ export const NEVER_SET = {
 
 const IN_PROXMOX = {
   'bios machine vga scsihw cdrom virtio# efidisk# tpmstate#': 'the VM → Hardware',
-  'ide# sata# scsi#': cardText`the VM → Hardware. To empty a CD drive: ${asCode('{root}set GUEST cdrom:none')}`,
+  'ide# sata# scsi#': cardText`the VM → Hardware. To change a CD: ${asCode('{root}set GUEST cdrom:NAME.iso')}`,
   'vcpus affinity smp': 'the VM → Hardware → Processors',
   'shares allow-ksm': 'the VM → Hardware → Memory',
   'acpi amd-sev intel-tdx boot bootdisk freeze kvm localtime smbios# spice_enhancements startdate tablet vmstatestorage':

@@ -1,4 +1,5 @@
 import { parsePropertyString } from '../../../src/core/pve/guest-config.ts';
+import { isIsoImage } from '../../../src/core/pve/volumes.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { quoteWord } from '../../../src/core/text/quote-word.ts';
 import { SIZE_KEYS } from '../resize/sizes.ts';
@@ -38,8 +39,12 @@ export function translateSetLine([tool, verb, vmid = '', ...words]: readonly str
 /** To Proxmox, `--cdrom` is `--ide2`. Any other line for a drive stays a setting that Bascule does not change. */
 function withCdOption([name, value]: Option): Option {
   const key = name === 'cdrom' ? 'ide2' : name;
-  const isEmptied = /^(ide|sata|scsi)\d+$/.test(key) && /^(media=cdrom,)?(file=)?none(,media=cdrom)?$/.test(value);
-  return isEmptied ? ['cdrom', `${key}=none`] : [key, value];
+  if (!/^(ide|sata|scsi)\d+$/.test(key)) return [key, value];
+  const { '': bare, file: medium = bare ?? '', media, size: _, ...others } = parsePropertyString(value);
+  // Without `media=cdrom`, Proxmox would attach an image as a disk.
+  const isInserted = isIsoImage(medium) && (name === 'cdrom' || media === 'cdrom');
+  const isEmptied = medium === 'none' && (media ?? 'cdrom') === 'cdrom';
+  return (isInserted || isEmptied) && Object.keys(others).length === 0 ? ['cdrom', `${key}=${medium}`] : [key, value];
 }
 
 /** Translates `qm clone 200 210 --name test --full`. Flags that the command lacks, such as `--target`, get a hint. */

@@ -2,6 +2,7 @@ import type { GuestType } from '../../../src/core/cluster/cluster.ts';
 import type { PlanDangerCode } from '../../../src/core/plans/danger-codes.ts';
 import { isCdDrive, parsePropertyString, volidOfLine } from '../../../src/core/pve/guest-config.ts';
 import { listAtMost } from '../../../src/core/text/format.ts';
+import { bootsBeforeDisks } from './boot-order.ts';
 import type { SettingRow } from './row.ts';
 import * as values from './values.ts';
 
@@ -202,7 +203,15 @@ export const SETTING_ROWS = {
     valueIn: (line) => volidOfLine(line) || 'none',
     privilege: 'VM.Config.CDROM',
     applies: 'at-once',
-    danger: () => warn('may-not-boot', 'A VM that runs from its CD fails without it. Bascule cannot insert it again.'),
+    danger({ key, from, to }, { config }) {
+      const harms: string[] = [];
+      if (from !== 'none') harms.push('A VM that runs from its CD fails without it.');
+      if (to !== 'none' && bootsBeforeDisks(key, config))
+        harms.push(
+          `${key} comes before the disks in the boot order, so the VM boots from this image at its next start.`,
+        );
+      return harms.length > 0 && warn('may-not-boot', harms.join(' '));
+    },
   },
 } satisfies Record<string, SettingRow>;
 

@@ -129,10 +129,17 @@ export const DOMAIN_VALUES = valuesOf('a list of domains, or default', 'example.
   meansOff(text) ? '' : parseList(text, parseDomain)?.join(' '),
 );
 
-export const CD_VALUES = valuesOf('none, which empties all CD drives, or ide2=none for one', 'none', (text) => {
-  const [, drive = '', value = ''] = /^((?:ide|sata|scsi)\d+=)?(\w+)(?:,media=cdrom)?$/.exec(text.toLowerCase()) ?? [];
-  return meansOff(value) || /^(empty|eject)$/.test(value) ? `${drive}none` : undefined;
-});
+/** The name of an image keeps its case, which tells two files apart. */
+export const CD_VALUES = valuesOf(
+  'an ISO image, or none to empty all drives; ide2=… chooses a drive',
+  'none',
+  (text) => {
+    const line = /^((?:ide|sata|scsi)\d+=)?([^,=]+)(?:,media=cdrom)?(?:,size=[\d.]+[KMGT]?)?$/i;
+    const [, drive = '', value = ''] = line.exec(text) ?? [];
+    if (meansOff(value) || /^(empty|eject)$/i.test(value)) return `${drive.toLowerCase()}none`;
+    return /^([\w.-]+:iso\/)?[^/:]+\.(iso|img)$/i.test(value) ? drive.toLowerCase() + value : undefined;
+  },
+);
 
 export const BRIDGE_VALUES: SettingValues = { hint: 'a bridge or SDN vnet', example: 'vmbr1', read: readBridge };
 

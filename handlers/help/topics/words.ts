@@ -60,7 +60,7 @@ export const TOPICS: readonly Topic[] = [
   topic('systemctl systemd unit daemon', 'service restart, service log, system list'),
   topic('firewall', 'set, ct show, vm show', 'The bot does not change firewall rules. In Proxmox: Datacenter, the node or the guest → Firewall.'),
   topic('cloud cloud-init image qcow2 template', 'vm create, ct create, clone', WHERE_TEMPLATES_ARE),
-  topic('iso', 'vm create, ct create', 'The bot installs from no ISO. In Proxmox: the storage → ISO Images, then Create VM.'),
+  topic('iso', 'set, vm create', 'set GUEST cdrom:NAME.iso inserts an image. To upload or install one, in Proxmox: the storage → ISO Images.'),
 ];
 
 /** `logs` and `log` are the same word. */

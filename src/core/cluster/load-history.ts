@@ -1,6 +1,6 @@
 /** The load of a guest or node over time, as Proxmox records it. */
 
-export const HISTORY_PERIODS = ['day', 'week', 'month'] as const;
+export const HISTORY_PERIODS = ['hour', 'day', 'week', 'month'] as const;
 export type HistoryPeriod = (typeof HISTORY_PERIODS)[number];
 
 /** The averages of one stretch of time. A value is missing where nothing was recorded, as while a guest was stopped. */

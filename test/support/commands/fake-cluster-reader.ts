@@ -23,6 +23,7 @@ import type {
 } from '../../../src/core/cluster/cluster.ts';
 import type { GuestSetting, StoredVolume } from '../../../src/core/cluster/guest-settings.ts';
 import type { GuestSetup, TagRules } from '../../../src/core/cluster/guests.ts';
+import type { LoadSample } from '../../../src/core/cluster/load-history.ts';
 import type { ProxmoxTask } from '../../../src/core/cluster/tasks.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
@@ -53,6 +54,9 @@ export interface FakeWorld {
   /** Only a storage that is asked itself shows that it is not active any more. */
   haveStoragesJustFailed?: boolean;
   templates: Record<string, CtTemplate[]>;
+  isoImages?: string[];
+  /** If there are any, the history of another guest cannot be read. */
+  histories?: Record<number, LoadSample[] | undefined>;
   /** Templates that any node could download. */
   offered?: OfferedTemplate[];
   bridges: Record<string, string[]>;
@@ -481,8 +485,15 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       nodeUp(name);
       return { found: world.templates[name] ?? [], unread: inactiveStorages(world, name, 'vztmpl') };
     },
+    async isoImages(name) {
+      nodeUp(name);
+      return { found: world.isoImages ?? [], unread: inactiveStorages(world, name, 'iso') };
+    },
     nodeHistory: async () => [],
-    guestHistory: async () => [],
+    async guestHistory({ vmid }) {
+      if (!world.histories) return [];
+      return world.histories[vmid] ?? fail('unavailable', { what: 'no history', why: 'no answer', next: 'try again' });
+    },
     async nodeAddresses(name) {
       nodeUp(name);
       return world.addresses?.[name] ?? [];

@@ -16,7 +16,7 @@ test('a pasted line empties its one drive, and cdrom:none all the others, after 
   const before = { ...vm.config };
 
   await world.oscar.says('qm set 200 --ide2 none,media=cdrom');
-  await world.nina.seesRequest('ide2: local:iso/installer.iso → none', 'cannot insert it again');
+  await world.nina.seesRequest('ide2: local:iso/installer.iso → none', 'fails without it');
   await world.nina.clicks('Approve', 'ide2');
   await world.becomes('done');
   expect([vm.config, vm.pending]).toEqual([{ ...before, ide2: EMPTY }, undefined]);
@@ -28,7 +28,24 @@ test('a pasted line empties its one drive, and cdrom:none all the others, after 
   expect([vm.config, vm.pending]).toEqual([{ ...before, ide1: EMPTY, ide2: EMPTY, sata0: EMPTY }, undefined]);
 });
 
-test('no line takes out a disk or a cloud-init drive, inserts a CD, or overwrites a pending change', async () => {
+test('an image is inserted by its name, and the result ejects it again', async () => {
+  const world = await openTestWorld();
+  const vm = world.guest(200)!;
+  vm.config['ide2'] = EMPTY;
+
+  await world.oscar.says('set 200 cdrom:debian-13.1.0-amd64-netinst.iso');
+  await world.nina.seesRequest('ide2: none → local:iso/debian-13.1.0', 'cannot migrate');
+  await world.nina.clicks('Approve', 'ide2');
+  await world.becomes('done');
+  expect(vm.config['ide2']).toMatch(/^local:iso\/debian-13.1.0-amd64-netinst.iso,media=cdrom,size=\d/);
+
+  await world.oscar.clicks('Eject', 'Changed');
+  await world.nina.clicks('Approve', 'netinst.iso → none');
+  await world.becomes('done');
+  expect(vm.config['ide2']).toBe(EMPTY);
+});
+
+test('no line takes out a disk or a cloud-init drive, inserts a missing image, or overwrites a pending change', async () => {
   const world = await openTestWorld();
   Object.assign(world.guest(200)!.config, { ide2: CLOUD_INIT, sata1: 'local:iso/disk.img', ide1: EMPTY });
   Object.assign(world.guest(201)!.config, { ide2: INSTALLER });
@@ -39,7 +56,7 @@ test('no line takes out a disk or a cloud-init drive, inserts a CD, or overwrite
     'set 200 cdrom:sata1=none': 'no CD drive sata1',
     'set 200 cdrom:ide3=none': 'no CD drive ide3',
     'set 200 cdrom:none': 'has these settings already',
-    'qm set 201 --cdrom local:iso/other.iso': 'To empty a CD drive',
+    'qm set 201 --cdrom local:iso/other.iso': 'no image local:iso/other.iso',
     'set 201 cdrom:none': 'A change of ide2 is pending',
     'set 110 cdrom:none': 'only for VMs',
   };

@@ -27,8 +27,13 @@ const VALUES: Record<SettingName, [Record<string, string>, string[]]> = {
   numa: [{ true: '1', 0: '0' }, ['auto']],
   hotplug: [{ 'Memory, disk': 'disk,memory', off: '0', 1: '' }, ['pci']],
   cdrom: [
-    { Empty: 'none', 'none,media=cdrom': 'none', 'IDE2=no': 'ide2=none' },
-    ['local:iso/a.iso', 'yes', 'net0=none'],
+    {
+      Empty: 'none',
+      'none,media=cdrom': 'none',
+      'IDE2=no': 'ide2=none',
+      'IDE0=local:iso/A.iso,media=cdrom': 'ide0=local:iso/A.iso',
+    },
+    ['local:vm-100-disk-0', '/dev/sda.img', 'a.iso,import-from=b', 'yes', 'net0=none'],
   ],
   network: [{ on: '1', no: '0' }, ['vmbr1']],
 };
