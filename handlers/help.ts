@@ -9,7 +9,7 @@ import { groupByObstacle, initCommandLine } from '../src/core/site/init-steps.ts
 import { asCode, cardText } from '../src/core/text/card-text.ts';
 import { countOf, linesAtMost, listAtMost } from '../src/core/text/format.ts';
 import { readOpenAlerts } from './alert/open/worst-first.ts';
-import { LOOK_ALIKES, TASKS } from './help/topics/command-groups.ts';
+import { LOOK_ALIKES, RARELY_TYPED, TASKS } from './help/topics/command-groups.ts';
 import { GOALS, REQUESTER_GOALS } from './help/topics/goals.ts';
 import { namesOtherCommand, nearestSearchWord, searchHelp } from './help/topics/search.ts';
 import { defineOption, optional } from './options/index.ts';
@@ -95,7 +95,7 @@ async function goalsCard(
     hints: [
       cardText`GUEST is a name or a number. To search: ${asCode(`${root}help disk`)}. For all commands: ${asCode(`${root}help all`)}`,
     ],
-    offers: [{ label: `All ${commands.length} commands`, command: 'help', options: { command: 'all' } }],
+    offers: [{ label: 'All commands', command: 'help', options: { command: 'all' } }],
     private: true,
   };
 }
@@ -137,7 +137,8 @@ function wholeListCard(allowed: readonly MenuEntry[], { root, asker }: ReadConte
   const entries = allowed.filter(({ name }) => !longNames.has(name));
   const usable = entries.filter(({ obstacle }) => !obstacle).map(({ name }) => name);
   const off = entries.filter(({ obstacle }) => obstacle).map(({ name }) => name);
-  const byTask = Map.groupBy(usable, (name) => TASKS.find(([, commands]) => commands.test(name)));
+  const { everyday = [], rare = [] } = Object.groupBy(usable, (name) => (RARELY_TYPED.has(name) ? 'rare' : 'everyday'));
+  const byTask = Map.groupBy(everyday, (name) => TASKS.find(([, commands]) => commands.test(name)));
   const facts = TASKS.map((task): Fact => ({ label: task[0], value: byTask.get(task)?.join(', ') ?? '' }));
   for (const alike of LOOK_ALIKES) {
     const known = Object.entries(alike).filter(([name]) => usable.includes(name) || off.includes(name));
@@ -149,7 +150,7 @@ function wholeListCard(allowed: readonly MenuEntry[], { root, asker }: ReadConte
     title: `Commands for ${asker.name}`,
     tone: 'plain',
     facts: facts.filter(({ value }) => value !== ''),
-    details: describeWhatIsOff(entries),
+    details: [...(rare.length > 0 ? [`Rarely typed: ${rare.join(', ')}`] : []), ...describeWhatIsOff(entries)],
     hints: [
       cardText`${asCode(`${root}help ${usable.includes('ct create') ? 'ct create' : 'whoami'}`)} shows what one of them does`,
     ],

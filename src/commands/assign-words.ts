@@ -10,6 +10,9 @@ import { mayBeginTime, namesSetTime } from './time-words.ts';
 import { assertQuoteClosed, type CommandToken, failOptionGivenTwice, tokenizeCommand } from './tokens.ts';
 import { assertOptionExists, ownOptionName } from './unknown-option.ts';
 
+/** A longer list of options helps nobody to find the one that a word was meant for. */
+const MOST_OPTIONS_NAMED = 5;
+
 /**
  * Decides which words belong to which option. A bare word fills a positional option only if it cannot be part of the value
  * before it. In `hostname:web shop` nobody knows what `shop` is, so the person is asked and the word is never used.
@@ -355,13 +358,16 @@ class LineReader {
     const { token } = leftovers.find((word) => !isFiller(word.token.value)) ?? first;
     assertQuoteClosed(token, this.#text);
     const unused = Object.keys(this.#command.options).filter((name) => this.#given[name] === undefined);
-    const labels = unused.map((name) => `${name}:`).join(' ');
+    const name = shownCommandName(this.#command);
+    let next = `leave it out, or write what it is: ${unused.map((option) => `${option}:`).join(' ')}`;
+    if (unused.length === 0) next = 'leave it out';
+    if (unused.length > MOST_OPTIONS_NAMED) next = `leave it out, or see the options: ${this.#root}help ${name}`;
     const asPath =
       'path' in this.#given ? 'if it is part of the path, quote that, as in "/srv/My Notes". If not, ' : '';
     fail('bad-input', {
-      what: `${shownCommandName(this.#command)} ${WAS_NOT_RUN}: "${token.value.slice(0, 40)}" is one word too many`,
+      what: `${name} ${WAS_NOT_RUN}: "${token.value.slice(0, 40)}" is one word too many`,
       why: 'Options are written name:value, and a value with blanks needs quotes',
-      next: asPath + (labels === '' ? 'leave it out' : `leave it out, or write what it is: ${labels}`),
+      next: asPath + next,
     });
   }
 

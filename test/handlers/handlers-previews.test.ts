@@ -46,9 +46,7 @@ test.each([
   ['node reboot', /stopped by force/],
   ['node shutdown', /cannot switch the node on again/],
   ['ct stop', /loses unsaved data/],
-  ['ct shutdown', /^robotoff will be offline until/],
   ['ct reboot', /^If it has not shut down after 2 minutes, it is stopped by force and loses unsaved data\.$/],
-  ['vm reboot', /^win will be offline while it reboots\.$/],
   ['ct migrate', /offline for about 20 s/],
   ['ct resize', /rootfs cannot be undone/],
   ['ct destroy', /disks and all snapshots of metabase will be deleted/],
@@ -62,7 +60,7 @@ test.each([
   expect(dangersOf(goldenPlanOf(name))).toContainEqual(expect.stringMatching(danger));
 });
 
-test.each(['ct create', 'ct start', 'vm migrate', 'snapshot create', 'replication add'])(
+test.each(['ct create', 'ct start', 'ct shutdown', 'vm reboot', 'vm migrate', 'snapshot create', 'replication add'])(
   '%s warns of nothing where nothing can hurt',
   (name) => {
     expect(dangersOf(goldenPlanOf(name))).toEqual([]);

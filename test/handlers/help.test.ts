@@ -61,9 +61,15 @@ describe('help', () => {
   });
 
   test('with all, puts each command under a task, and tells look-alikes apart', async () => {
-    const { facts = [] } = await help('all');
+    const { facts = [], details = [] } = await help('all');
     const tasks = facts.filter(({ label }) => label !== 'Not the same');
-    const shown = tasks.flatMap(({ value }) => cardTextAsString(value).split(', '));
+    const everyday = tasks.flatMap(({ value }) => cardTextAsString(value).split(', '));
+    const rare = cardTextAsString(details[0] ?? '')
+      .replace('Rarely typed: ', '')
+      .split(', ');
+    expect(rare).toEqual(expect.arrayContaining(['alert recheck', 'replication keep', 'readonly show']));
+    expect(everyday.filter((name) => rare.includes(name))).toEqual([]);
+    const shown = [...everyday, ...rare];
     const longNames = shown.flatMap((name) => registry.shortForms.get(name)?.shortFor ?? name);
     expect(new Set(longNames)).toEqual(new Set(registry.commands.keys()));
     expect(tasks.at(-1)).toEqual({ label: 'About you', value: 'can, help, whoami' });

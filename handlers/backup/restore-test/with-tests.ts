@@ -4,7 +4,6 @@ import {
   describeBootCount,
   describeStanding,
   failedTestOutcome,
-  NO_SCHEDULED_TESTS,
   type TestedGuest,
   type TestStanding,
   testStandings,
@@ -43,14 +42,14 @@ export async function withTestsOfAll(
     ? bootSummary(standings, scene)
     : { lines: linesAtMost(unprovenLines(failed, scene), MAX_FAILURE_LINES), details: [] };
   const isOnlyProblem = open.length > 0 && card.tone !== 'warning';
-  const count = standings.some(({ record }) => record?.bootedAt) ? `${describeBootCount(standings, scene.now)}. ` : '';
+  const hasBooted = standings.some(({ record }) => record?.bootedAt);
   const title = `Backup test FAILED for ${open.length} of ${countOf(guests.length, 'guest')}: cluster ${context.reader.name}`;
   return {
     ...card,
     ...(isOnlyProblem && { title, tone: 'warning' }),
     lines: beforeAdvice(card, summary.lines),
     ...(summary.details.length > 0 && { details: [...(card.details ?? []), ...summary.details] }),
-    ...(!isScheduled && { footer: `${count}${NO_SCHEDULED_TESTS}` }),
+    ...(!isScheduled && hasBooted && { footer: `${describeBootCount(standings, scene.now)}.` }),
   };
 }
 

@@ -25,3 +25,16 @@ export const LOOK_ALIKES: readonly Readonly<Record<string, string>>[] = [
   { 'update list': 'shows packages', 'update check': 'tests for the next major version', 'node update': 'installs' },
   { deny: 'refuses a request', 'run cancel': 'withdraws or stops one', 'task stop': 'ends a task of Proxmox' },
 ];
+
+/** A button, an alert or the set-up leads to these, so `help all` has them under Details. They work like any other. */
+// biome-ignore format: a table reads best with one row on each line
+export const RARELY_TYPED: ReadonlySet<string> = new Set([
+  'ct list', 'vm list', 'system list',
+  'alert ack', 'alert snooze', 'alert recheck', 'alert test',
+  'rules enforce', 'rules except', 'rules fix',
+  'file undo', 'snapshot extend', 'snapshot retention',
+  'replication abort', 'replication keep', 'replication renew', 'replication missing',
+  'update check',
+  'ssh keep', 'ssh sync', 'ssh import', 'person prove', 'person readmit',
+  'deny', 'run show', 'readonly show',
+]);

@@ -29,6 +29,9 @@ const ROOM_FOR_TEXT = 1000;
 /** Discord has five buttons in a row, and one is Details. */
 const MOST_OFFERS = 4;
 
+/** More plain successes share one line, and Details has the result of each. */
+const MOST_TICKS = 4;
+
 const MARKS: Readonly<Record<string, string>> = { good: '✓', busy: '…' };
 
 type DoneGuest = MemberResult & { readonly card: CardWithOffers };
@@ -48,8 +51,14 @@ export function jointResultCard(
   const runs = done.map((guest) => ({ plan: guest.request.plan, run: { ...guest.request, steps: guest.scene.steps } }));
   const summary = done.length > 0 ? scene.command?.resultOfSeveral?.(runs) : undefined;
   const mayNodeRun = scene.audit?.some(({ body }) => body['signOfLife']);
+  // Where a guest runs after a recovery is news, also if all went well.
+  const isFolded =
+    done.length > MOST_TICKS && done.every(({ card }) => card.tone === 'good') && !isJointRecovery(request);
   const results = [warned, done.filter((guest) => !warned.includes(guest))]
-    .flatMap((some) => [...resultTitles(some), ...(summary ? [] : joinTexts(some, 'lines', guests.length))])
+    .flatMap((some) => [
+      ...(isFolded ? listGuests('Done', some) : resultTitles(some)),
+      ...(summary ? [] : joinTexts(some, 'lines', guests.length)),
+    ])
     .concat(summary?.lines ?? [])
     // A recovery that was cut short does not say that its node may return: that may be what has ended it.
     .filter((line) => (!mayNodeRun && inState(guests, 'not-begun', 'refused').length === 0) || !nodeInvitedBy(line));
@@ -66,7 +75,10 @@ export function jointResultCard(
   const toneIfWell = done.some(({ card }) => card.tone === 'busy') ? 'busy' : 'good';
   const toneIfDone = warned.length > 0 || plan.isPartial ? 'warning' : toneIfWell;
   const result = isAwaited ? 'Waiting for guest agents' : resultInWords(request, scene, guests, warned.length);
-  const details = summary?.details ?? joinTexts(done, 'details', guests.length);
+  const details = [
+    ...(isFolded ? resultTitles(done) : []),
+    ...(summary?.details ?? joinTexts(done, 'details', guests.length)),
+  ];
   const card: CardWithOffers = {
     title: `${result}: ${titleInSentence(plan)}`,
     tone: state === 'done' ? toneIfDone : 'bad',

@@ -41,7 +41,6 @@ test.each([
   const { preview } = commandNamed('ct reboot') as ChangeCommand;
   const { dangers = [] } = preview(await planOf('ct reboot', { vmid: '103', timeout }, fourNodes()));
   expect(dangers.map(({ says }) => cardTextAsString(says))).toEqual([
-    'robotoff will be offline while it reboots.',
     `If it has not shut down after ${words}, ${FORCED}`,
   ]);
 });

@@ -35,7 +35,7 @@ test('where no agent can be asked, the boot is not checked, and the result has n
   const world = await openSite([vm(100, 'erp')], { pve: '8.4' });
   await typesTest(world);
   expect(await world.alice.reads('restored and started, boot not checked')).not.toContain('✅');
-  expect(await answerTo(world, 'backup list', 'No restore tests are scheduled')).toMatch(/^✅/);
+  expect(await answerTo(world, 'backup list', 'Backups OK')).toMatch(/^✅/);
 });
 
 test('a typed test that lacks memory only unpacks, which counts as a read', async () => {

@@ -18,7 +18,7 @@ test('a failed verification outlives its backup also without pbs:, until the but
   simulator.world.dropVolume(failed.volid, 'pve');
   await waitsForListing();
   await alice.says('backup list');
-  expect(await alice.reads('No restore tests are scheduled')).not.toMatch(/^✅/);
+  expect(await alice.reads('cluster', 'wiki', 'Backup')).not.toMatch(/^✅/);
   expect(
     slack
       .messages(OPS)

@@ -45,7 +45,6 @@ const mixed = (length: number, name: string): GuestTraits[] =>
 test('a danger is said once, with the guests that it concerns, before the order of the run', async () => {
   expect(await linesOf('* reboot', [{}, { type: 'qemu', node: 'ovh2', tags: ['prod'] }, {}])).toEqual([
     '⚠️ 302 web2: This guest is tagged prod, so people depend on it.',
-    '⚠️ Each guest will be offline while it reboots.',
     '⚠️ 301 web1, 303 web3: If it has not shut down after 1 minute, it is stopped by force and loses unsaved data.',
     'One after the other, in this order. A failure stops the rest.',
     '1. Reboot CT 301 web1 on ovh1',

@@ -149,6 +149,13 @@ test.each([
   expect(await run(line)).toMatch(result);
 });
 
+test('five plain successes share one line, and Details has the result of each', async () => {
+  await open();
+  const [shown, details] = (await run('set 102,103,115,120,200 tags:+new')).split('Changed: tags of 102');
+  expect(shown).toMatch(/Done: 102 off-query, 103 nutrition, 115 matomo, 120 staging, 200 docker-staging/);
+  expect(details).toMatch(/Changed: tags of 200/);
+});
+
 describe('SSH access', () => {
   const GRANT = 'ssh grant person:@alice vmid:102,103,120';
 
