@@ -6,6 +6,7 @@ import type { Plan, PlannedStep } from '../core/plans/plan.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import { MAX_DAYS_AHEAD } from '../core/plans/set-time.ts';
 import type { Store } from '../core/store/store.ts';
+import { isRecovery } from '../runs/queue.ts';
 
 /** Reads the plans of the approved and running requests of a cluster, and how far each has got. Those for a later time are left out. */
 export async function readPlansUnderWay(
@@ -36,7 +37,8 @@ async function readCurrentSteps(
 ): Promise<readonly PlannedStep[]> {
   // An approved request has a note only while it waits for another run. It is checked again before it begins.
   if (state === 'approved' && note !== '') return [];
-  if (plan.members) return plan.steps.slice(currentMember(plan, await store.steps(id)).first);
+  // A recovery works on several guests at a time.
+  if (plan.members && !isRecovery({ plan })) return plan.steps.slice(currentMember(plan, await store.steps(id)).first);
   if (!isNodeMaintenance(plan)) return plan.steps;
   return currentPart(plan, await store.steps(id))?.steps ?? [];
 }

@@ -51,17 +51,9 @@ async function recoveryRows(): Promise<Row[]> {
   const approvedAt = await site.carryOut('recover pve2 seen:"its power light is off"', 10);
   await site.close();
   const starts = site.tasks.filter(({ type }) => /^(vz|qm)start$/.test(type));
-  const [first, last, further] = [starts[0]!.to, starts[5]!.to, starts.slice(1)];
-  const { furtherGuest, sixthGuest } = GOALS.downtimeSeconds;
-  return [
-    rowOf(
-      'recover, from the approval to the sixth guest, against six starts',
-      last - approvedAt,
-      secondsOf(starts),
-      sixthGuest,
-    ),
-    rowOf('recover, each further guest, against its start', (last - first) / 5, secondsOf(further) / 5, furtherGuest),
-  ];
+  const last = Math.max(...starts.map(({ to }) => to));
+  const what = 'recover, from the approval to the sixth guest, against six starts';
+  return [rowOf(what, last - approvedAt, secondsOf(starts), GOALS.downtimeSeconds.sixthGuest)];
 }
 
 process.stdout.write(`${JSON.stringify([await overwriteRow(), ...(await recoveryRows())])}\n`);

@@ -18,7 +18,7 @@ export const GOALS = {
   /** This is the ratio of the times to plan the recovery of 100 guests and of ten. */
   tenfoldRecoveryRatio: 3,
   /** Guests are down for so many simulated seconds: in an overwrite, and in a recovery from its approval on. */
-  downtimeSeconds: { overwrite: 125, sixthGuest: 90, furtherGuest: 12 },
+  downtimeSeconds: { overwrite: 125, sixthGuest: 30 },
   /** The card of one of the five jobs waits for so many calls of the node program, one after the other. */
   callsInARow: 2,
   /** One of the five jobs starts `qm`, `pct` and `pvesh` so many times together. Each start loads all of Proxmox. */

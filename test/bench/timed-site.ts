@@ -3,6 +3,7 @@ import { lastNightOf } from '../../adapters/simulator/cluster/demo-past.ts';
 import type { WorldSpec } from '../../adapters/simulator/cluster/types.ts';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
+import { ChannelQueue } from '../../adapters/ssh/channel-queue.ts';
 import { connectNodes } from '../../adapters/ssh/cluster.ts';
 import { openStore } from '../../adapters/store/index.ts';
 import { configSchema } from '../../src/config/schema.ts';
@@ -73,7 +74,10 @@ function delayTasks({ tasks }: Simulator, time: SimulatedTime): readonly TimedTa
 
 function delayedNodePrograms(simulator: Simulator, time: SimulatedTime): NodeProgramTransport {
   const programs = nodePrograms(simulator);
+  const channels = new Map(simulator.nodes.map((node) => [node, new ChannelQueue()]));
   const ask: NodeProgramTransport['ask'] = async (node, request, ...rest) => {
+    const slot = simulator.world.node(node).powered ? channels.get(node)?.take(false) : undefined;
+    await slot?.ready;
     let seconds = simulator.world.node(node).powered ? SECONDS.program : SECONDS.sshTimeout;
     if (request.verb === 'guest.adopt' && request.mode !== 'probe') {
       // It pings the old node, and then the guest if that has a fixed address.
@@ -81,6 +85,7 @@ function delayedNodePrograms(simulator: Simulator, time: SimulatedTime): NodePro
       seconds += SECONDS.ping * (/ip=\d/.test(String(card)) ? 2 : 1);
     }
     await time.wait(seconds * 1000);
+    slot?.leave();
     return time.standStillFor(programs.ask(node, request, ...rest));
   };
   const hello = async (node: string) =>

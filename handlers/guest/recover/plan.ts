@@ -1,6 +1,6 @@
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
-import type { Guest, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
+import type { Guest, Node, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail, refusingAs, throwRefusal } from '../../../src/core/failure.ts';
 import { startStep } from '../../../src/core/operations/guest/power.ts';
@@ -12,7 +12,8 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatAge, formatClockTime, listAtMost } from '../../../src/core/text/format.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
-import { involve } from '../../../src/core/waiting/bystanders.ts';
+import { askOnce, involve } from '../../../src/core/waiting/bystanders.ts';
+import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { type HaHold, pauseStep } from '../../replication/lost-changes/keep-steps.ts';
 import { planReceiveEnd } from '../../replication/receives/receive.ts';
@@ -58,53 +59,73 @@ export async function planRecovery(
   wanted: RecoveryRequest,
   context: PlanContext<RecoverIntent>,
 ): Promise<PlanBody<RecoverIntent>> {
-  const { reader, everything } = context;
+  const what = `${guestLabel(guest)} was not started on another node`;
+  const nodes = await context.everything.nodes();
+  const membership = await context.reader.membership();
+  return refusingAs(what, async () => {
+    const quorum = await requireQuorum(membership, guest.node, context);
+    const silence = awaitLater(requireNodeUnreachable(guest, context));
+    // After the approval, the rehearsal's pings overlap the ten seconds of silence. A sign of life outweighs any refusal.
+    if (!context.previous) await silence;
+    const plan = await planFromBestSource(guest, wanted, nodes, context).finally(() => silence);
+    return { ...plan, refusal: what, guards: [quorum, await silence, ...(plan.guards ?? [])] };
+  });
+}
+
+async function planFromBestSource(
+  guest: Guest,
+  wanted: RecoveryRequest,
+  nodes: readonly Node[],
+  context: PlanContext<RecoverIntent>,
+): Promise<PlanBody<RecoverIntent>> {
   const { node: from, vmid } = guest;
   const label = guestLabel(guest);
-  const what = `${label} was not started on another node`;
-  const nodes = await everything.nodes();
-  const membership = await reader.membership();
-  return refusingAs(what, async () => {
-    const guards = [
-      await requireQuorum(membership, from, context),
-      await requireNodeUnreachable(guest, context),
-      await leavingOutOfSeveral(context, () => requireNotManagedByHa(guest, context)),
-    ];
-    const jobs = (await everything.replicationJobs()).filter((job) => job.guest === vmid);
-    const { copy, newer, lock } = await leavingOutOfSeveral(context, async () => {
-      assertNoJobBeingRemoved(jobs, from);
-      const chosen = await chooseCopy(guest, wanted.target, jobs, nodes, context);
-      return { ...chosen, lock: requireHarmlessLock(chosen.copy, guest) };
-    });
-    const to = copy.node;
-    involve([to]);
-    const { since, ...proven } = await requireProofNodeIsOff(guest, wanted.seen, context);
-    const whileOff = { node: from, since };
-    const takeOver = takeOverStep(guest, to, context);
-    await rehearseTakeOver(takeOver, from, context);
-    const { obstacles, ...around } = await planAroundObstacles(guest, copy, context);
-    const kept = jobs.length > 0 ? ` Its replication stays disabled, which keeps its newer data on ${from}.` : '';
-    const stays = obstacles && { sparesRest: `${label} stays on ${to}, also when ${from} returns.${kept}` };
-    const replication = jobs.map(({ id }) => id).sort();
-    const steps = jobs.filter(({ disabled }) => !disabled).map((job) => pauseUnlessGivenUp(job, guest, to));
-    const endReceive = copy.taken === undefined ? [] : await planReceiveEnd(guest, to, context);
-    steps.push(...[...endReceive, takeOver, ...around.steps].map((step) => ({ ...step, whileOff })));
-    if (lock === null) steps.push({ ...startStep({ ...guest, node: to }), whileOff, ...stays });
-    return {
-      refusal: what,
-      target: guestTarget(guest, { identity: setupOfLostGuest(copy.guest).mac }),
-      title: `Start ${label} on ${to} instead of ${from}`,
-      intent: { from, to, ...proven, copy: copy.taken ?? null, replication, lock, obstacles },
-      guards: [...guards, `copy:${to}`],
-      observations: [
-        { label: `Why ${from} is off`, value: proven.proof, stands: 'in-summary' },
-        { label: `Disks on ${to}`, value: describeCopyAge(copy, context) },
-        ...lostSnapshotFacts(copy),
-      ],
-      risks: [...lostChangesDangers(copy, from, context), ...newer, ...around.dangers],
-      steps: thenCheckOldCopies(steps, jobs.length > 0 ? [from] : [], [vmid]),
-    };
+  const notInHa = await leavingOutOfSeveral(context, () => requireNotManagedByHa(guest, context));
+  const jobs = (await context.everything.replicationJobs()).filter((job) => job.guest === vmid);
+  const { copy, newer, lock } = await leavingOutOfSeveral(context, async () => {
+    assertNoJobBeingRemoved(jobs, from);
+    const chosen = await chooseCopy(guest, wanted.target, jobs, nodes, context);
+    return { ...chosen, lock: requireHarmlessLock(chosen.copy, guest) };
   });
+  const to = copy.node;
+  involve([to]);
+  const { since, ...proven } = await requireProofNodeIsOff(guest, wanted.seen, context);
+  const whileOff = { node: from, since };
+  const takeOver = takeOverStep(guest, to, context);
+  await rehearseTakeOver(takeOver, from, context);
+  const { obstacles, ...around } = await planAroundObstacles(guest, copy, context);
+  const kept = jobs.length > 0 ? ` Its replication stays disabled, which keeps its newer data on ${from}.` : '';
+  const stays = obstacles && { sparesRest: `${label} stays on ${to}, also when ${from} returns.${kept}` };
+  const replication = jobs.map(({ id }) => id).sort();
+  const steps = jobs.filter(({ disabled }) => !disabled).map((job) => pauseUnlessGivenUp(job, guest, to));
+  const endReceive = copy.taken === undefined ? [] : await planReceiveEnd(guest, to, context);
+  steps.push(...[...endReceive, takeOver, ...around.steps].map((step) => ({ ...step, whileOff })));
+  if (lock === null) steps.push({ ...startStep({ ...guest, node: to }), whileOff, ...stays });
+  return {
+    target: guestTarget(guest, { identity: setupOfLostGuest(copy.guest).mac }),
+    title: `Start ${label} on ${to} instead of ${from}`,
+    intent: { from, to, ...proven, copy: copy.taken ?? null, replication, lock, obstacles },
+    ...(context.joint && {
+      recovery: {
+        source: copy.taken === undefined ? 'shared' : 'replica',
+        startOrder: await readStartOrder(guest, context),
+      },
+    }),
+    guards: [notInHa, `copy:${to}`],
+    observations: [
+      { label: `Why ${from} is off`, value: proven.proof, stands: 'in-summary' },
+      { label: `Disks on ${to}`, value: describeCopyAge(copy, context) },
+      ...lostSnapshotFacts(copy),
+    ],
+    risks: [...lostChangesDangers(copy, from, context), ...newer, ...around.dangers],
+    steps: thenCheckOldCopies(steps, jobs.length > 0 ? [from] : [], [vmid]),
+  };
+}
+
+/** Only monitoring still knows it, where the node program is not asked for the whole config. */
+async function readStartOrder({ vmid }: Guest, { monitored, reader }: PlanContext): Promise<number | undefined> {
+  const seen = await askOnce(`last seen of ${reader.name}`, async () => monitored?.lastSeen(reader.name));
+  return seen?.guests.find((guest) => guest.vmid === vmid)?.startup;
 }
 
 /** An obstacle of one guest must not keep the others down. It is left out, and its line of the plan has the way on. */

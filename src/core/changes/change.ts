@@ -46,7 +46,7 @@ interface ChangeSubject {
 type LifecycleChange =
   /** The guest takes a vmid and is put on a node. With `backup`, it is restored from that volume. */
   | (Creation & { readonly kind: 'create'; readonly backup?: string })
-  /** The guest's disks are deleted, and those of the backup take their place. */
+  /** The disks of the backup take the place of the guest's own. Those are deleted, unless its node has failed. */
   | (Creation & { readonly kind: 'replace'; readonly backup: string })
   | { readonly kind: 'destroy' };
 

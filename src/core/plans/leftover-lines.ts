@@ -7,7 +7,7 @@ import type { RequestRecord } from './request.ts';
 /** The commands to type after a step went wrong. The node program logs every call of a run and how it ended. */
 export function manualCleanupLines({ byHand = [], call, probe }: PlannedStep, run: string): readonly string[] {
   const lines = byHand.map((line) => line.replaceAll('{run}', run));
-  if (probe.kind === 'guest-restored' && probe.type === 'qemu')
+  if (probe.kind === 'guest-restored' && probe.type === 'qemu' && !probe.isRecovery)
     lines.unshift(`If an empty VM is left, remove it: {root}vm destroy vmid:${probe.vmid}`);
   if (isNodeCall(call)) lines.push(`ssh root@${call.node} journalctl -t bascule-node -g ${run}`);
   return lines;

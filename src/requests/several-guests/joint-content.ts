@@ -53,7 +53,9 @@ export function joinContents(
   if (isLong) order = [areNamesLong ? numberGuests(guests) : names, ...(differOnlyInNode ? [] : titles)];
   const goesOn = triesEveryGuest(joint) || isJointRecovery({ plan: joint });
   const onFailure = goesOn ? 'If one fails, the rest still follow.' : 'A failure stops the rest.';
-  const heading = members.length > 1 ? [`One after the other, in this order. ${onFailure}`] : [];
+  const goTogether = members.some(({ plan }) => plan.recovery && plan.recovery.source !== 'shared');
+  const how = goTogether ? 'Several at a time, by their start order.' : 'One after the other, in this order.';
+  const heading = members.length > 1 ? [`${how} ${onFailure}`] : [];
   const rows = members.flatMap(({ row }) => row ?? []);
   const hasRows = rows.length === members.length;
   const showsRows = hasRows && rows.length <= MOST_OWN_ROWS;

@@ -33,12 +33,11 @@ export function readMemberResults(request: RequestRecord, scene: RequestCardCont
     const isCurrent = first === current.first;
     let state = stateByRows(steps, plan.steps.length);
     if (isCurrent && state === 'not-begun' && stoppedBy === 'check') state = 'refused';
-    // A recovery goes on beside a slow start, and may finish its last guest first.
-    const isAtWork = scene.steps.some(isUnderWay)
-      ? steps.some(isUnderWay) || (isCurrent && state === 'stopped')
-      : isCurrent;
+    // A recovery works on several guests at a time, and some wait half way for the others.
+    const isWaiting = state === 'stopped' && !steps.some(isUndoStep);
+    const isAtWork = steps.some(isUnderWay) || (isJointRecovery(request) ? isWaiting : isCurrent);
     if (isAtWork && isRunning) state = 'under-way';
-    if (isJournalBehind && first >= current.first) state = 'unknown';
+    if (isJournalBehind && (isJointRecovery(request) ? state !== 'done' : first >= current.first)) state = 'unknown';
     const { command, target } = plan;
     const vmid = target.vmid ?? Number(target.id);
     return {

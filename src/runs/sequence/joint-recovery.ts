@@ -1,26 +1,94 @@
 import { type Clock, hasElapsed } from '../../core/clock.ts';
+import { isRestoreOfRecovery } from '../../core/operations/guest/recovery-calls.ts';
 import type { MemberPlan } from '../../core/plans/members.ts';
 import { isNodeCall, type PlannedStep } from '../../core/plans/plan.ts';
-import type { AnswerWait } from '../../core/pve/sign-of-life.ts';
 import type { StoredStep } from '../../core/store/store.ts';
 import { within } from '../../core/waiting/within.ts';
 import type { RunJournal } from '../steps/journal.ts';
 
-/** The guests of a joint recovery are all down. So one that fails is undone as it would be alone, and the run goes on. */
+/** The decisions of a recovery: which guests go together, which are given up, and which are given back. */
+
+type Rows = Pick<RunJournal, 'row'>;
 
 /**
- * The node program pings the old node and the guest before it takes the guest over. Its refusal may thus be a sign of
- * life, and ends the run. Of unknown results, only that of a start leaves nothing half done.
+ * The guests of a joint recovery are all down. So one that fails is undone as it would be alone, and the run goes on.
+ * But the node program pings the old node and the guest before it takes the guest over. Its refusal may thus be a sign of
+ * life, and ends the run. Of unknown results, only those of a start and a restore leave nothing half done.
  */
-export function sparesOtherGuests({ call, probe, whileOff }: PlannedStep, { sent, state }: StoredStep): boolean {
-  if (state === 'in-doubt') return probe.kind === 'guest-running';
-  return state === 'failed' && !(whileOff && isNodeCall(call) && sent > 0);
+export function sparesOtherGuests(step: PlannedStep, { sent, state }: StoredStep): boolean {
+  if (state === 'in-doubt') return step.probe.kind === 'guest-running' || isRestoreOfRecovery(step);
+  return state === 'failed' && !(step.whileOff && isNodeCall(step.call) && sent > 0);
 }
 
+/** A restore that still comes finds its number taken once the guest is given back, so its unknown result is a failure. */
+const hasFailed = (step: PlannedStep, row: StoredStep | undefined): row is StoredStep =>
+  row?.state === 'failed' || (row?.state === 'in-doubt' && isRestoreOfRecovery(step));
+
+const withRows = ({ first, plan }: MemberPlan, journal: Rows) =>
+  plan.steps.map((step, index) => ({ step, row: journal.row(first + index) }));
+
 /** Finds the step at which the run has given this guest up. It follows from the journal, so a restart finds it too. */
-export function findGivenUpStep({ first, plan }: MemberPlan, journal: RunJournal): StoredStep | undefined {
-  const steps = plan.steps.map((step, index) => ({ step, row: journal.row(first + index) }));
-  return steps.find(({ step, row }) => row?.state === 'failed' && !step.alone && sparesOtherGuests(step, row))?.row;
+export function findGivenUpStep(member: MemberPlan, journal: Rows): StoredStep | undefined {
+  const steps = withRows(member, journal);
+  return steps.find(({ step, row }) => hasFailed(step, row) && !step.alone && sparesOtherGuests(step, row))?.row;
+}
+
+/** Whether the run has begun with the guest and not finished it. One that may run, or may be moving, is left as it is. */
+export function isHalfWay(member: MemberPlan, journal: Rows): boolean {
+  const steps = withRows(member, journal);
+  const isOpen = steps.some(
+    ({ step, row }) => row?.state === 'intent' || (row?.state === 'in-doubt' && !isRestoreOfRecovery(step)),
+  );
+  return !isOpen && steps.some(({ row }) => row && row.state !== 'pending') && steps.at(-1)?.row?.state !== 'done';
+}
+
+export const endOf = ({ first, plan }: MemberPlan): number => first + plan.steps.length;
+
+const isStarted = ({ plan }: MemberPlan): boolean => plan.steps.at(-1)?.probe.kind === 'guest-running';
+
+/** The number of a guest's start. For one that is not started, it is the number behind its last step. */
+export const startOf = (member: MemberPlan): number => endOf(member) - (isStarted(member) ? 1 : 0);
+
+/** The number of the step in which the node program takes the guest from the failed node. */
+export const takeOverOf = ({ first, plan }: MemberPlan): number =>
+  first + plan.steps.findIndex(({ call }) => isNodeCall(call) && call.verb === 'guest.adopt');
+
+export const restoreOf = ({ first, plan }: MemberPlan): number => first + plan.steps.findIndex(isRestoreOfRecovery);
+
+export const isRestored = ({ plan }: MemberPlan): boolean => plan.steps.some(isRestoreOfRecovery);
+
+/** Proxmox starts guests of one order together too, and those without an order last (pve-manager 9.2, source). */
+export const startOrderOf = ({ plan }: MemberPlan): number => plan.recovery?.startOrder ?? Number.MAX_SAFE_INTEGER;
+
+/** With more, the pings for the first would be old by the time of its start, since a node answers four calls at a time. */
+const GUESTS_PER_GROUP = 8;
+
+/**
+ * Puts the guests that need no restore into groups, which are taken over together and then started together. Two copies
+ * of a guest on shared disks would destroy them, so each such guest is a group of its own, with a fresh check.
+ */
+export function groupsToStart(members: readonly MemberPlan[]): readonly (readonly MemberPlan[])[] {
+  const joins = (member: MemberPlan) => member.plan.recovery?.source === 'replica' && isStarted(member);
+  const ordered = members.filter((member) => !isRestored(member)).sort((a, b) => startOrderOf(a) - startOrderOf(b));
+  return [...Map.groupBy(ordered, startOrderOf).values()].flatMap((same) => [
+    ...Map.groupBy(same.filter(joins), (_, index) => Math.floor(index / GUESTS_PER_GROUP)).values(),
+    ...same.filter((member) => !joins(member)).map((member) => [member]),
+  ]);
+}
+
+/** These are a judgement: the source of the backups is usually the bottleneck. */
+const RESTORES_AT_ONCE = { perNode: 2, inAll: 4 } as const;
+
+export function restoreNodeOf({ plan }: MemberPlan): string | undefined {
+  const { probe } = plan.steps.find(isRestoreOfRecovery) ?? {};
+  return probe?.kind === 'guest-restored' ? probe.node : undefined;
+}
+
+/** Picks the first of the waiting guests whose restore may begin beside those that are running. */
+export function nextToRestore(waiting: readonly MemberPlan[], running: readonly MemberPlan[]): MemberPlan | undefined {
+  if (running.length >= RESTORES_AT_ONCE.inAll) return undefined;
+  const byNode = Map.groupBy(running, restoreNodeOf);
+  return waiting.find((member) => (byNode.get(restoreNodeOf(member))?.length ?? 0) < RESTORES_AT_ONCE.perNode);
 }
 
 /** A start usually takes seconds, but one that waits for a missing drive takes five minutes (qemu-server 9.2.6). */
@@ -29,31 +97,15 @@ const SLOW_START_MS = 30_000;
 /** Waits until a guest's turn has ended, or until only its start is left and has taken long. */
 export async function isStartSlow(
   turn: Promise<unknown>,
-  { first, plan }: MemberPlan,
-  journal: RunJournal,
+  member: MemberPlan,
+  journal: Rows,
   clock: Clock,
 ): Promise<boolean> {
-  if (plan.steps.at(-1)?.probe.kind !== 'guest-running') return false;
+  if (!isStarted(member)) return false;
   const hasEnded = turn.then(() => true);
   while (!(await within(1000, hasEnded, clock))) {
-    const start = journal.row(first + plan.steps.length - 1);
+    const start = journal.row(startOf(member));
     if (start?.state === 'intent' && hasElapsed(SLOW_START_MS, start.startedAt ?? 0, clock.now())) return true;
   }
   return false;
-}
-
-const SILENCE_MS = 2000;
-export const MAY_RUN_TWICE = 'The recovered guests may run twice.\nNext: if they run on that node too, switch it off.';
-
-/** The next guests are down while the failed node is asked. So the run soon goes on, and an answer counts at any time. */
-export class LateAnswers {
-  readonly questions: Promise<undefined>[] = [];
-  signOfLife: string | undefined;
-  readonly waitBriefly: AnswerWait = (node, answer) => {
-    const noted = answer.then((sign): undefined => {
-      if (sign) this.signOfLife = `${node} still runs, and answers ${sign}`;
-    });
-    this.questions.push(noted);
-    return within(SILENCE_MS, noted);
-  };
 }

@@ -1,5 +1,6 @@
 import type { ClusterWriter } from '../../core/cluster/cluster.ts';
 import { fail } from '../../core/failure.ts';
+import { isRecoveryCallOfStep } from '../../core/operations/guest/recovery-calls.ts';
 import {
   canonicalJson,
   type Effect,
@@ -29,7 +30,8 @@ export function restrictToApprovedPlan(
   for (const step of plan.steps)
     for (const part of [step, step.afterwards, ...(step.undo ?? [])]) if (part) allowed.add(canonicalJson(part.call));
   const isApproved = (call: Effect): boolean =>
-    allowed.has(canonicalJson(call)) || (isApiCall(call) && plan.steps.some((step) => isRevertOfStep(call, step)));
+    allowed.has(canonicalJson(call)) ||
+    (isApiCall(call) && plan.steps.some((step) => isRevertOfStep(call, step) || isRecoveryCallOfStep(call, step)));
   return {
     name: writer.name,
     followTask: (upid, onLog) => writer.followTask(upid, onLog),

@@ -1,7 +1,7 @@
 import { asText } from '../../basics/json.ts';
 import { toMs } from '../../basics/time-units.ts';
 import { createChange, WHEN_RESTORED } from '../../changes/common-changes.ts';
-import { destructive } from '../../changes/guest-actions.ts';
+import { destructive, disruptive } from '../../changes/guest-actions.ts';
 import type { GuestLocation } from '../../cluster/guest-lookup.ts';
 import type { ApiCall, PlannedStep } from '../../plans/plan.ts';
 import { apiPath } from '../../pve/api-path.ts';
@@ -19,8 +19,8 @@ import { destroyCreatedGuest, probeCreation } from './creation.ts';
 
 declare module '../../plans/probe.ts' {
   interface Probes {
-    /** A new guest was restored from a backup. */
-    'guest-restored': GuestLocation;
+    /** A guest was restored under a free number. With `isRecovery`, its failed node keeps its old config and disks. */
+    'guest-restored': GuestLocation & { readonly isRecovery?: true };
     /** A guest was restored over itself. `identity` means the same as in `guest-gone`. */
     'guest-replaced': GuestLocation & { readonly identity: string };
     /** The guest has not been started since the step in question, so a backup from then holds all its data. */
@@ -88,7 +88,13 @@ export const RESTORE_GUEST = {
     NETWORK_PRIVILEGE,
   ],
   byHand: inProxmox('restore it', 'under Backups of the storage'),
-  changes: ({ vmid, node, type }, { given }) => [createChange({ vmid, node, type, backup: backupIn(given), given })],
+  changes({ vmid, node, type, isRecovery }, { given }) {
+    const facts = { vmid, node, type, backup: backupIn(given), given };
+    if (!isRecovery) return [createChange(facts)];
+    // The guest stays the same one, and nothing of it is deleted.
+    const countsAs = [disruptive('{guest}.restore')];
+    return [{ ...facts, kind: 'replace', does: ['adds-size'], may: WHEN_RESTORED, countsAs }];
+  },
   guard: null,
   proof: 'trace',
   /** The mark is there only once all data is (PVE 9.2, source). */

@@ -55,7 +55,7 @@ test('a guest that fails to start is given back, and the others start, also acro
   await expect.poll(() => starts(world), { timeout: 30_000 }).toContain(102);
   await world.restart();
   expect(await endOfRun(world)).toBe('failed');
-  expect(starts(world)).toEqual([101, 102, 103]);
+  expect(starts(world).sort()).toEqual([101, 102, 103]);
   expect(runningOn(world, 'pve1')).toEqual([102, 103]);
   expect(world.guest(101)?.node).toBe('pve2');
   await world.oscar.reads('FAILED, 2 of 3 done', '✗ 101', 'Enabling replication job 101-0', 'Retry 101');
@@ -66,8 +66,9 @@ test('a guest that fails to start is given back, and the others start, also acro
 test.each([
   ['answers again, still cut off', 'pve2 still runs'],
   ['answers only a ping of pve1', 'pve2 still answers at'],
-])('if the node %s, no further guest is started, and going on needs a new proof', async (how, why) => {
-  const world = await losePve2(await openPair(THREE));
+])('if the node %s, no further start order begins, and going on needs a new proof', async (how, why) => {
+  const inOrder = [101, 102, 103].map((vmid) => vm(vmid, { config: { startup: `order=${vmid}` } }));
+  const world = await losePve2(await openPair(inOrder));
   const { simulator } = world;
   world.tasks.hold();
   await approve(world, `recover pve2 ${SAW}`);
@@ -108,7 +109,7 @@ test('memory is counted for all guests together, and a guest that no longer fits
   expect(count(plan, 'Together the guests may use 60 GiB of memory')).toBe(1);
   await world.nina.clicks('Approve');
   await endOfRun(world);
-  expect(starts(world)).toEqual([101, 102, 103]);
+  expect(starts(world).sort()).toEqual([101, 102, 103]);
 });
 
 test('two guests of the node with the same address are a danger of the plan', async () => {

@@ -76,7 +76,8 @@ test('no alert calls a locked guest started or crashed, and its newer data outla
 });
 
 test('the others start beside a slow start, and its guest alone is given back when it fails after a restart', async () => {
-  const world = await losePve2(await openPair([vm(101, { startFails: true }), vm(102), vm(103)]));
+  const first = vm(101, { startFails: true, config: { startup: 'order=1' } });
+  const world = await losePve2(await openPair([first, vm(102), vm(103)]));
   const { oscar, simulator } = world;
   simulator.onTask({ type: 'qmstart', id: '101' }, { hang: true });
   await oscar.says(`recover pve2 ${SAW}`);
@@ -87,7 +88,7 @@ test('the others start beside a slow start, and its guest alone is given back wh
   await world.restart();
   simulator.faults.mendTasks();
   expect(await endOfRun(world)).toBe('failed');
-  expect(starts(world)).toEqual([101, 102, 103]);
+  expect(starts(world).sort()).toEqual([101, 102, 103]);
   expect(runningOn(world, 'pve1')).toEqual([102, 103]);
   expect(world.guest(101)?.node).toBe('pve2');
   await oscar.reads('FAILED, 2 of 3 done', 'edit /etc/pve/nodes/pve2/qemu-server/101.conf on pve1');

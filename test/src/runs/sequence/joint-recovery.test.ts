@@ -20,7 +20,7 @@ const GUESTS = [1, 2, 3];
 const TIMEOUT_MS = 10_000;
 const STEP_MS = 3000;
 
-function stepsOf(vmid: number): PlannedStep[] {
+function stepsOf(vmid: number, isByNode = false): PlannedStep[] {
   const call = (path: string): ApiCall => ({ method: 'POST', path: `${path}${vmid}`, params: {} });
   const adopt = nodeCall({ cluster: 'off', node: 'ovh1' }, 'guest.adopt', { vmid, type: 'lxc', from: 'ovh2' });
   const take = nodeProgramStep(adopt, { name: `take${vmid}`, says: 'take' });
@@ -28,7 +28,7 @@ function stepsOf(vmid: number): PlannedStep[] {
   const { probe } = startStep({ node: 'ovh1', type: 'lxc', vmid, name: 'web' });
   const whileOff = { node: 'ovh2', since: 0 };
   return [
-    { ...take, call: call('take'), undo, whileOff },
+    { ...take, call: isByNode ? adopt : call('take'), undo, whileOff },
     { name: `start${vmid}`, says: 'start', call: call('start'), probe, repeat: 'refused', whileOff },
   ];
 }
@@ -48,6 +48,10 @@ interface Scenario {
   readonly refuses?: string;
   /** The first answer to this call is lost. */
   readonly loses?: string;
+  /** The guests have replicas, and these start orders. */
+  readonly orders?: readonly (number | undefined)[];
+  /** The take-over is a call of the node program. */
+  readonly isByNode?: true;
   /** With rows, an earlier process has begun the run. */
   readonly rows?: readonly StoredStep[];
 }
@@ -105,8 +109,16 @@ async function recover(scenario: Scenario) {
     log.push(`list:${[...new Set(vmids)]}`);
     return [];
   };
-  const members = GUESTS.map((vmid) => ({ stepCount: 2, target: { kind: 'guest', vmid }, locks: [] }));
-  const request = { ...requestOf(GUESTS.flatMap(stepsOf), { members } as never), state: 'running', left: [] };
+  const members = GUESTS.map((vmid) => ({
+    ...{ stepCount: 2, target: { kind: 'guest', vmid }, locks: [] },
+    recovery: scenario.orders && { source: 'replica', startOrder: scenario.orders[vmid - 1] },
+  }));
+  const steps = GUESTS.flatMap((vmid) => stepsOf(vmid, scenario.isByNode));
+  const byNode = {
+    send: ({ args }: { args: { vmid: number } }) => writer.send({ path: `take${args.vmid}` } as ApiCall),
+    probe: writer.probe,
+  };
+  const request = { ...requestOf(steps, { members } as never), state: 'running', left: [] };
   const store = {
     ...{ steps: async () => scenario.rows ?? [], writeStep() {}, saveSetting() {}, setting: async () => undefined },
     ...{ unlock() {}, lock: async () => undefined, lockHolder: async () => undefined, requests: async () => [] },
@@ -115,8 +127,17 @@ async function recover(scenario: Scenario) {
       Object.assign(request, { state, ...fields }),
   };
   const side = { nameOf: String, async changed() {}, stepEnded() {}, lastCheck: async () => ({ go: true }) };
-  const clusters = new Map([['off', { writer, guestLookup: { findOutdatedInList } }]]);
-  const parts = { store, side: { ...side, whyNodeMayBeOn: ask }, clock, clusters, ssh: new Map(), onLocksFreed() {} };
+  const clusters = new Map([
+    ['off', { writer, guestLookup: { findOutdatedInList }, reader: () => ({ nodes: async () => [] }) }],
+  ]);
+  const parts = {
+    store,
+    side: { ...side, whyNodeMayBeOn: ask },
+    clock,
+    clusters,
+    ssh: new Map(scenario.isByNode && [['off', { writer: byNode }]]),
+    onLocksFreed() {},
+  };
 
   const run = new PlanRun(parts as never, request as never, new AbortController().signal).finish();
   const hasEnded = run.then(() => true);
@@ -135,24 +156,36 @@ const [BY_API, BY_SSH] = [/ovh2 still runs, and answers at its API.*may run twic
 
 // biome-ignore format: this is a table
 test.each<[string, Scenario, string, string, RegExp]>([
-  ['silence is awaited for two seconds, and the list only at the end', {}, 'take1 start1 ask:2s take2 start2 ask:2s take3 start3 list:1,2,3', 'done', /^$/],
-  ['a slow list of members is awaited', { nodesMs: 7000, isMember: true }, 'take1 start1 ask:7s list:1', 'failed', /ovh2 is back$/],
+  ['silence is awaited for two seconds, and the list only at the end', {}, 'take1 start1 ask:2s take2 start2 ask:2s take3 start3 list:1,2,3 ask:2s', 'done', /^$/],
+  ['a slow list of members is awaited', { nodesMs: 7000, isMember: true }, 'take1 start1 ask:7s list:1 ask:7s', 'failed', /ovh2 is back$/],
   ['the two seconds begin once the address of the node is known', { membershipMs: 7000, api: [1, 1000] }, 'take1 start1 ask:8s list:1', 'failed', BY_API],
   ['an answer of the API counts at once, while SSH hangs', { api: [1, 500] }, 'take1 start1 ask:0.5s list:1', 'failed', BY_API],
   ['an answer over SSH counts at once, while the API hangs', { ssh: [1, 500] }, 'take1 start1 ask:0.5s list:1', 'failed', BY_SSH],
   ['an answer during a take-over stops the start, and the guest is given back', { ssh: [1, 4000] }, 'take1 start1 ask:2s take2 return2 list:1,2', 'failed', BY_SSH],
   ['an answer during a start stops the next take-over', { api: [1, 7000] }, 'take1 start1 ask:2s take2 start2 ask:2s list:1,2', 'failed', BY_API],
   ['so does an answer that comes during the next question', { api: [1, 9000] }, 'take1 start1 ask:2s take2 start2 ask:2s list:1,2', 'failed', BY_API],
-  ['an answer after the last guest is in the result', { ssh: [2, 9000] }, 'take1 start1 ask:2s take2 start2 ask:2s take3 start3 list:1,2,3', 'failed', BY_SSH],
-  ['it is there too if a guest has failed', { refuses: 'start1', ssh: [2, 9000] }, 'take1 start1 return1 ask:2s take2 start2 ask:2s take3 start3 list:1,2,3', 'failed', BY_SSH],
-  ['a lost start is sent again while the node is silent', { loses: 'start3' }, 'take1 start1 ask:2s take2 start2 ask:2s take3 start3 start3 list:1,2,3', 'done', /^$/],
+  ['an answer after the last guest is in the result', { ssh: [2, 9000] }, 'take1 start1 ask:2s take2 start2 ask:2s take3 start3 list:1,2,3 ask:2s', 'failed', BY_SSH],
+  ['it is there too if a guest has failed', { refuses: 'start1', ssh: [2, 9000] }, 'take1 start1 return1 ask:2s take2 start2 ask:2s take3 start3 list:1,2,3 ask:2s', 'failed', BY_SSH],
+  ['a lost start is sent again while the node is silent', { loses: 'start3' }, 'take1 start1 ask:2s take2 start2 ask:2s take3 start3 start3 list:1,2,3 ask:2s', 'done', /^$/],
   ['but not after a late answer', { loses: 'start3', ssh: [2, 7000] }, 'take1 start1 ask:2s take2 start2 ask:2s take3 start3 list:1,2,3', 'in-doubt', BY_SSH],
   ['the wait is full after a restart', { rows: firstGuestDone, ssh: [1, 9000] }, 'ask:9s list:1 ask:2s', 'failed', /answers over SSH$/],
   ['a restart after the last guest hides no late answer', { rows: allGuestsDone, ssh: [1, 9000] }, 'list:1,2,3 ask:2s', 'failed', BY_SSH],
   ['and changes nothing if the node is silent', { rows: allGuestsDone }, 'list:1,2,3 ask:2s', 'done', /^$/],
-  ['it is full after a start that has waited', { slow: 'start1', ssh: [1, 9000] }, 'take1 start1 ask:9s list:1', 'failed', /answers over SSH$/],
-  ['also if that start has failed and was undone', { slow: 'start1', refuses: 'start1', ssh: [1, 9000] }, 'take1 start1 return1 ask:9s list:1', 'failed', /answers over SSH/],
-  ['it is full after a take-over that has waited, and then brief again', { slow: 'take1' }, 'take1 ask:10s start1 ask:2s take2 start2 ask:2s take3 start3 list:1,2,3', 'done', /^$/],
+  ['it is full after a start that has waited', { slow: 'start1', ssh: [1, 9000] }, 'take1 start1 ask:9s list:1 ask:2s', 'failed', /answers over SSH$/],
+  ['also if that start has failed and was undone', { slow: 'start1', refuses: 'start1', ssh: [1, 9000] }, 'take1 start1 return1 ask:9s list:1 ask:2s', 'failed', /answers over SSH/],
+  ['it is full after a take-over that has waited, and then brief again', { slow: 'take1' }, 'take1 ask:10s start1 ask:2s take2 start2 ask:2s take3 start3 list:1,2,3 ask:2s', 'done', /^$/],
 ])('between the guests of a recovery, %s', async (_, scenario, log, state, note) => {
   expect(await recover(scenario)).toEqual({ log, state, note: expect.stringMatching(note) });
+});
+
+// biome-ignore format: this is a table
+test.each<[string, Scenario, string, string]>([
+  ['all are taken over before any starts', { orders: [] }, 'take1 take2 take3 start1 start2 start3 list:1,2,3 ask:2s', 'done'],
+  ['each start order is checked and started by itself', { orders: [undefined, 2, 2] }, 'take2 take3 start2 start3 ask:2s take1 start1 list:2,3,1 ask:2s', 'done'],
+  ['a refused take-over gives the others back unstarted', { orders: [], refuses: 'take2', isByNode: true }, 'take1 take2 take3 return1 return3 list:1,3 ask:2s', 'failed'],
+  ['a failed start gives back only its own guest', { orders: [], refuses: 'start2' }, 'take1 take2 take3 start1 start2 start3 return2 list:1,3,2 ask:2s', 'failed'],
+  ['an answer during the take-overs of a later order gives that group back', { orders: [1, 2, 2], ssh: [1, 4000] }, 'take1 start1 ask:2s take2 take3 return2 return3 list:1,2,3', 'failed'],
+  ['a node that first answers during the starts is in the result', { orders: [], ssh: [1, 9000] }, 'take1 take2 take3 start1 start2 start3 list:1,2,3 ask:2s', 'failed'],
+])('of guests with replicas, %s', async (_, scenario, log, state) => {
+  expect(await recover(scenario)).toMatchObject({ log, state });
 });
