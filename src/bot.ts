@@ -215,6 +215,7 @@ export class Bot {
         this.#wired.lapses.tick();
         this.#wired.boots.tick();
         this.#wired.laterProtection.tick();
+        this.#wired.blockedSchedules.tick();
         await this.#wired.override.tick();
         await this.runner.wake();
         this.schedules.tick();
@@ -271,6 +272,7 @@ export class Bot {
     await this.#wired.lapses.settled();
     await this.#wired.boots.settled();
     await this.#wired.laterProtection.settled();
+    await this.#wired.blockedSchedules.settled();
     await this.incidents.settled();
     await this.offerChecks.settled();
     await this.#wired.anchors.stop();

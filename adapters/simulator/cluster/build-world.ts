@@ -66,6 +66,7 @@ export function buildWorld(spec: WorldSpec, pve: SimulatedPveVersion, clock: Sim
     zone: spec.zone ?? 'UTC',
     qdevice,
   });
+  world.hasTwoNodeRule = spec.hasTwoNodeRule ?? false;
   for (const guest of guests) if (runsPve93(world.node(guest.node))) noteConfigWrite(world, guest);
   return world;
 }

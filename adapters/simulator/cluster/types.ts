@@ -236,6 +236,8 @@ export interface WorldSpec {
   ha?: HaSpec[];
   haRules?: HaRuleSpec[];
   qdevice?: QdeviceSpec;
+  /** Corosync's `two_node`: one vote is enough, so both sides of a cut keep their quorum. `wait_for_all` is not imitated. */
+  hasTwoNodeRule?: boolean;
   backupJobs?: BackupJobSpec[];
   users?: UserSpec[];
   roles?: RoleSpec[];

@@ -40,6 +40,7 @@ export class World {
   /** The time zone of every node. */
   readonly zone: string;
   qdevice: Qdevice | undefined;
+  hasTwoNodeRule = false;
   /** Called when a node loses its power, when it comes back, and when the reachability of any node changes. */
   readonly onPowerLoss: NodePowerListener[] = [];
   readonly onPowerUp: NodePowerListener[] = [];
@@ -96,7 +97,8 @@ export class World {
 
   votes(name: string): Votes {
     const isConnected = (node: string) => this.qdeviceConnection(node) === 'connected';
-    return countQuorumVotes(this.nodes.values(), name, this.qdevice, isConnected, this.#expectedVotes);
+    const votes = countQuorumVotes(this.nodes.values(), name, this.qdevice, isConnected, this.#expectedVotes);
+    return this.hasTwoNodeRule ? { ...votes, needed: 1, quorate: votes.present >= 1 } : votes;
   }
 
   qdeviceConnection(node: string): QdeviceConnection {

@@ -22,6 +22,7 @@ function quorumFacts(_args: object, { program }: ProgramCall) {
   const { expected, present, needed } = world.votes(node);
   const quorate = world.quorate(node);
   const flags: string[] = [];
+  if (world.hasTwoNodeRule) flags.push('2Node');
   if (quorate) flags.push('Quorate');
   if (world.qdeviceConnection(node) !== 'stopped') flags.push('Qdevice');
   return {

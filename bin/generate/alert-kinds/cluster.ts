@@ -45,6 +45,10 @@ export const NODES = {
   'host-ok': { reports: 'The end of `host-trouble`.' },
   'quorum-lost': [['The cluster has no quorum.', 'critical', 'It has quorum.']],
   'quorum-restored': { reports: 'The end of `quorum-lost`.' },
+  'cluster-split': [
+    ['Both sides of a cut link have quorum, as with `two_node`.', 'critical', 'They have joined, or one side is off.'],
+  ],
+  'cluster-joined': { reports: 'The end of `cluster-split`.' },
   'qdevice-lost': [
     [
       'A node lacks the QDevice’s vote in two checks in a row.',
@@ -140,6 +144,13 @@ export const GUESTS = {
       'After a failover, an unfinished replication will roll back a disk.',
       'critical',
       'The bot has ended it, or it is gone and acknowledged.',
+    ],
+  ],
+  'disk-in-doubt': [
+    [
+      'A node was back just before HA moved a guest, so a replication may have replaced its disk.',
+      'error',
+      'Somebody marks it as checked.',
     ],
   ],
   'guest-beside-copy': [
@@ -283,6 +294,14 @@ export const MONITORING = {
     ['The state of HA is no longer being updated.', 'error', 'It is updated.'],
   ],
   'store-outdated': [['The bot has started from an older copy of its store.', 'critical', 'An admin allows changes.']],
+  'schedule-blocked': [
+    [
+      'The result of a schedule’s request has been unknown for 5 min. It mentions nobody.',
+      'error',
+      'The request is closed.',
+    ],
+  ],
+  'schedule-unblocked': { reports: 'The end of `schedule-blocked`.' },
   'not-monitored': [
     ['`pvestatd` hangs, or guests or tasks cannot be listed, for 5 min.', 'error', 'The check works.'],
     ['A token lacks a right that monitoring needs.', ['warning', 'error'], 'It has the right.'],

@@ -10,6 +10,7 @@ export const ALERT_KEYS = {
   haltedVm: keyShape('guest/{vmid}/halted'),
   unresponsiveVm: keyShape('guest/{vmid}/unresponsive'),
   frozenGuest: keyShape('guest/{vmid}/frozen'),
+  diskInDoubt: keyShape('guest/{vmid}/disk-in-doubt'),
   survival: keyShape('guest/{vmid}/failover'),
   backup: keyShape('backup/{...subject}'),
   runningBackup: keyShape('backup/{node}/running/{start}'),

@@ -29,4 +29,5 @@ export function closingNews(problem: News, closedFor: ClosedFor, reason: CardTex
 }
 
 /** The bot's alerts about itself belong to a cluster only for the sake of its channels. */
-export const isFromMonitoring = ({ kind }: News): boolean => kind !== 'bot-trouble' && kind !== 'store-outdated';
+export const isFromMonitoring = ({ kind }: News): boolean =>
+  !isKind(kind, 'bot-trouble', 'store-outdated', 'schedule-blocked');

@@ -1,15 +1,19 @@
 import type { CommandOffer } from '../chat/card.ts';
 import { isAboutPastEvent } from './closing.ts';
 import type { Incident } from './incident.ts';
-import { hasTrait } from './news-kinds.ts';
+import { hasTrait, isKind } from './news-kinds.ts';
 import { type Problem, problemsOfAlert } from './problems.ts';
 
 export const EXPECTED_LABEL = 'This is expected…';
+export const CHECKED_TITLE = 'Mark as checked';
+
+/** Nobody expects a damaged disk. The same command closes its alert, once somebody has looked. */
+const expectedLabelOf = ({ kind }: Incident) => (kind === 'disk-in-doubt' ? `${CHECKED_TITLE}…` : EXPECTED_LABEL);
 
 /** The button with which a person accepts an alert, if there is anything to accept. A past event has no end to ask for. */
-export function expectedOffers(alert: Incident, label = EXPECTED_LABEL): readonly CommandOffer[] {
+export function expectedOffers(alert: Incident, label = expectedLabelOf(alert)): readonly CommandOffer[] {
   const { id, state, heldFor, kind } = alert;
-  if (kind === 'test' || hasTrait(kind, 'unsilenceable')) return [];
+  if (isKind(kind, 'test', 'schedule-blocked') || hasTrait(kind, 'unsilenceable')) return [];
   if (heldFor === 'silenced' || (state !== 'open' && whyNoHabit(alert))) return [];
   const isClosing = state === 'open' && isAboutPastEvent(alert);
   return [
@@ -40,5 +44,5 @@ export const offersForEach = <Offer>(
   offersOf: (alert: Incident, label?: string) => readonly Offer[],
 ): Offer[] =>
   alerts
-    .flatMap((alert) => offersOf(alert, alerts.length > 1 ? `${alert.id}: ${EXPECTED_LABEL}` : undefined))
+    .flatMap((alert) => offersOf(alert, alerts.length > 1 ? `${alert.id}: ${expectedLabelOf(alert)}` : undefined))
     .slice(0, MAX_BUTTONS);

@@ -148,6 +148,8 @@ export interface FactsByTopic {
     missingNodes?: readonly string[];
     haReset?: HaReset;
     lowered?: number;
+    /** The nodes of all sides of a split. */
+    splitNodes?: readonly string[];
   };
   backup: BackupFacts;
   datastore: BackupFacts;
@@ -167,7 +169,7 @@ type CommonFacts = {
   /** The replication jobs that have changed their direction do not run. */
   isDisabled?: true;
   closedFor?: ClosedFor;
-  /** Monitoring can no longer tell whether the problem lasts, so a person closes it. */
+  /** Monitoring cannot tell whether the problem lasts, so a person closes it. */
   readonly isUncheckable?: true;
   /** An unfinished receive that the bot cannot end, that a run is ending, or that is gone without a known reason. */
   readonly receive?: 'unrecognised' | 'ending' | 'vanished';

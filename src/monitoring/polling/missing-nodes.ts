@@ -34,7 +34,7 @@ export class MissingNodes {
   }
 
   /** It takes the cluster status as one node reports it, before the detectors see that. */
-  async askIfAnyMissing({ status, data }: Observation): Promise<void> {
+  async askIfAnyMissing({ status, data, via }: Observation): Promise<void> {
     if (status !== 200) return;
     const { nodes, quorate } = readClusterStatus(data);
     if (quorate !== true) return;
@@ -46,7 +46,8 @@ export class MissingNodes {
     this.#missing = missing;
     if (missing === '') return nodes.length > 2 ? this.#learnAddresses() : undefined;
     const elapsedMs = this.#clock.now() - this.#askedAt;
-    if (isNew || elapsedMs < 0 || elapsedMs >= ASK_AGAIN_MS) this.#asking ??= this.#askEveryAddress(missing.split(','));
+    if (isNew || elapsedMs < 0 || elapsedMs >= ASK_AGAIN_MS)
+      this.#asking ??= this.#askEveryAddress(missing.split(','), via);
     if (isNew) await this.#asking;
   }
 
@@ -60,15 +61,24 @@ export class MissingNodes {
     void this.#connection.observeAllNodes(CLUSTER_STATUS_PATH);
   }
 
-  async #askEveryAddress(missing: readonly string[]): Promise<void> {
+  async #askEveryAddress(missing: readonly string[], polled: string): Promise<void> {
     this.#askedAt = this.#clock.now();
     try {
       const answers = await this.#connection.observeAllNodes(CLUSTER_STATUS_PATH);
       // The answers of the other nodes reach the detectors through the ordinary poll.
-      for (const answer of answers)
-        if (missing.includes(answer.via)) await this.#see({ ...answer, isOfMissingNode: true });
+      for (const answer of answers.filter(({ via }) => missing.includes(via))) {
+        const apart = hasQuorumWithout(polled, answer) && ({ hasOwnQuorum: true } as const);
+        await this.#see({ ...answer, isOfMissingNode: true, ...apart });
+      }
     } finally {
       this.#asking = undefined;
     }
   }
+}
+
+/** A node that has just joined has quorum too, but lists the polled one as online. */
+function hasQuorumWithout(polled: string, { status, data }: Observation): boolean {
+  if (status !== 200) return false;
+  const { nodes, quorate } = readClusterStatus(data);
+  return quorate === true && nodes.some(({ name, online }) => name === polled && !online);
 }

@@ -2,6 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
 import { SeededRandom } from '../requests/seeded-random.ts';
 import { textOf } from './channel.ts';
+import { ChatUser } from './chat-user.ts';
 import { nightScenarioOf } from './scenario.ts';
 import { OutageWorld } from './world.ts';
 
@@ -75,15 +76,20 @@ for (const { seed, returnsAfter, master, ...nodes } of [...(askedFor === undefin
   });
 }
 
-test('a node that returns just before HA’s move and replicates again does not end its outage with “All back”', async () => {
+test('a node that returns just before HA’s move and replicates again leaves an alert until somebody has checked the disk', async () => {
   const usual = { ...nightScenarioOf(4), home: 'pve1', spare: 'pve2' };
   const scenario = { ...usual, others: usual.nodes.filter((node) => node !== 'pve1' && node !== 'pve2') };
   const world = await OutageWorld.open(scenario);
-  onTestFinished(() => world.close());
+  onTestFinished(() => {
+    if (process.env['BASCULE_STORY']) console.log(world.transcript.join('\n'));
+    return world.close();
+  });
   const { simulator } = world;
   simulator.world.state.ha.manager.master = 'pve2';
   await world.startBot();
   await world.passes(40);
+  const person = new ChatUser(world);
+  await person.types('alert silence vmid:102 for:4h');
   await simulator.unplug('pve1');
   await world.passes(105);
   await simulator.plug('pve1');
@@ -91,5 +97,22 @@ test('a node that returns just before HA’s move and replicates again does not 
   const texts = () => world.channel.messages.map(({ card }) => textOf(card));
   await world.passesUntil(() => texts().some((text) => text.includes('after its outage')), 1200);
   expect(texts().join('\n')).not.toContain('All back');
-  expect(texts()).toContainEqual(expect.stringMatching(/CHECK the disks of 10\d.*root on pve2: zpool history/s));
+  expect(texts()).toContainEqual(expect.stringMatching(/CHECK the disks of 10\d/));
+  const cards = world.channel.messages.filter(({ card, isAlert }) => isAlert && card.title.includes('REPLACED'));
+  expect(cards.map(({ card }) => textOf(card))).toEqual([expect.stringMatching(/root on pve2: zpool history/)]);
+  const doubts = async () =>
+    (await world.running.store.incidents({ states: ['open'] })).filter(({ kind }) => kind === 'disk-in-doubt');
+  const [alert] = await doubts();
+  expect(alert).toMatchObject({ severity: 'error', news: [{ guest: { vmid: 101 } }, { guest: { vmid: 102 } }] });
+
+  // An acknowledgement does not say that somebody has looked.
+  await person.types(`alert ack ${alert!.id}`);
+  await world.running.bot.incidents.tick();
+  const { card: status } = await person.types('status');
+  expect([status.tone, textOf(status)]).toEqual(['warning', expect.stringContaining('REPLACED')]);
+
+  const button = (await person.buttonsOn(cards)).find(({ label }) => label === 'Mark as checked…');
+  await person.presses(button!, { reason: 'no receive in the history' });
+  await world.running.bot.incidents.tick();
+  expect(await doubts()).toEqual([]);
 });

@@ -1,5 +1,10 @@
-import type { Observation } from '../../../core/alerts/news.ts';
+import { worded } from '../../../core/alerts/advice.ts';
+import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
+import type { DetectedNews, Observation } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
+import { showRollbacksLine } from '../../../core/pve/unfinished-receive.ts';
+import { cardText } from '../../../core/text/card-text.ts';
+import { guestPart } from '../../../core/text/parts.ts';
 import { toBotClock } from '../nodes/evidence.ts';
 import { readPolledReplicationJobs } from '../replication/job.ts';
 import type { HaContext, HaMemory } from './memory.ts';
@@ -39,8 +44,9 @@ export function seeJobsOfReturnedNode(memory: HaMemory, { endpoint, status, data
   for (const { id } of jobs) early.listedAt[id] = at;
 }
 
-/** Notes a guest that HA moves now, if its job has begun since the return, or may have since it was last listed. */
-export function noteLateReplication({ memory, at }: HaContext, vmid: number, from: string, to: string): void {
+/** Reports a guest that HA moves now, if its job has begun since the return, or may have since it was last listed. */
+export function noteLateReplication(context: HaContext, vmid: number, from: string, to: string): void {
+  const { memory, at } = context;
   const node = memory.nodes[from];
   const early = node?.open?.earlyReturn;
   if (!node || !early) return;
@@ -55,4 +61,33 @@ export function noteLateReplication({ memory, at }: HaContext, vmid: number, fro
   if (!mayHaveBegun) return;
   const others = node.disksInDoubt?.filter((disk) => disk.vmid !== vmid) ?? [];
   node.disksInDoubt = [...others, { vmid, node: to }];
+  context.report(diskInDoubtNews(context, vmid, from, to));
+}
+
+/** Only root on that node can see what happened, so no detector ends this alert. */
+function diskInDoubtNews({ world, at }: HaContext, vmid: number, from: string, to: string): DetectedNews {
+  const { name, type } = world.guests[vmid] ?? {};
+  const guest = { vmid, name, type };
+  const history = { ...guestPart(guest, showRollbacksLine(vmid)), isCode: true } as const;
+  const words = worded(
+    cardText`Disk may have been REPLACED by an older replica: ${guestPart(guest)} on ${to}`,
+    [`${from} was back just before HA moved the guest, so a replication may have run while the guest started.`],
+    {
+      id: 'check-rollback',
+      says: cardText`check as root on ${to}: ${history}`,
+      needs: [],
+      further: [
+        'If that shows a receive or a rollback while the guest ran there, stop the guest at once. Then check its file systems, or restore a backup.',
+      ],
+    },
+  );
+  const about = { incident: ALERT_KEYS.diskInDoubt.of({ vmid }), guest, node: to, at, startedAt: at };
+  return {
+    kind: 'disk-in-doubt',
+    severity: 'error',
+    phase: 'opens',
+    ...about,
+    ...words,
+    facts: { isUncheckable: true },
+  };
 }

@@ -7,7 +7,7 @@ import { formatDuration } from '../../../core/text/format.ts';
 import { agePart, vmidAndName } from '../../../core/text/parts.ts';
 import { followEndangeredJobs, noteHaSwitchesOfOutage } from '../ha/aftermath.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
-import { nodeOutageWording } from './alert-text.ts';
+import { nodeOutageWording, SPLIT_OFF } from './alert-text.ts';
 import { isCutOff, isGraceOver } from './evidence.ts';
 import { guestsLeftDown, noteGuestsRecoveredByHand } from './guests.ts';
 import { isQuorumMissed, summarizeHaOutlook, willHaveToStayOff } from './ha-outlook.ts';
@@ -27,13 +27,16 @@ export function reportNodeOutage(context: HaContext, name: string, node: NodeMem
   followEndangeredJobs(context, name, outage.rescue);
   const mustSoonStayOff = willHaveToStayOff(context, name, outage);
   outage.stillDown = isMaintenance || outage.up ? [] : guestsLeftDown(context, name, outage);
-  const state = outageState(node, outage, context.at);
+  const isSplitOff = !isMaintenance && context.world.isSplitOff?.(name) === true;
+  if (isSplitOff) outage.wasSplitOff = true;
+  const state = isSplitOff ? SPLIT_OFF : outageState(node, outage, context.at);
 
   const summary = summarizeOutage(node, outage, state, mustSoonStayOff) + summarizeHaOutlook(context, name, outage);
   if (summary !== outage.said) {
     context.report({
       kind: outage.kind,
-      severity: outageSeverity(outage),
+      // The alert of the split calls people. Only lost changes that are at stake are news beside it.
+      severity: isSplitOff && outage.rescue.length === 0 ? 'notice' : outageSeverity(outage),
       incident: ALERT_KEYS.node.of({ node: name }),
       phase: outage.said === undefined ? 'opens' : 'goes-on',
       node: name,

@@ -5,7 +5,7 @@ import type { NewsKind } from '../../../../src/core/alerts/news-kinds.ts';
 export const LEFT_OUT: Readonly<Record<string, readonly NewsKind[]>> = {
   'It ends an alert or only informs, so it has no button.': [
     'node-back', 'node-unreachable-brief', 'node-back-from-maintenance', 'ha-armed', 'ha-failback', 'ha-master-changed',
-    'planned-migration', 'quorum-restored', 'qdevice-back', 'votes-expected', 'link-up', 'backup-succeeded',
+    'planned-migration', 'quorum-restored', 'cluster-joined', 'schedule-unblocked', 'qdevice-back', 'votes-expected', 'link-up', 'backup-succeeded',
     'backup-covered', 'backup-recent', 'backup-verify-finished', 'backup-sync-finished', 'datastore-gc-finished',
     'datastore-prune-finished', 'replication-recovered', 'replication-job-created', 'replication-job-removed',
     'replication-direction-switched', 'storage-ok', 'disk-ok', 'drive-ok', 'zfs-ok', 'ceph-ok', 'san-ok', 'network-ok',
@@ -36,6 +36,6 @@ export const LEFT_OUT: Readonly<Record<string, readonly NewsKind[]>> = {
     'votes-unexpected', 'ha-move-failing', 'replication-never-run',
     'ha-may-not-start', 'mount-not-backed-up', 'backup-test-failed',
   ],
-  'It is always told, which test/src/core/alerts/exceptions.test.ts checks for each source.': ['guest-runs-twice', 'unfinished-receive'],
-  'It is about the bot, so no state of the cluster gives a verdict.': ['not-monitored', 'bot-trouble', 'store-outdated'],
+  'It is always told, which test/src/core/alerts/exceptions.test.ts checks for each source.': ['guest-runs-twice', 'cluster-split', 'disk-in-doubt', 'unfinished-receive'],
+  'It is about the bot, so no state of the cluster gives a verdict.': ['not-monitored', 'bot-trouble', 'store-outdated', 'schedule-blocked'],
 };

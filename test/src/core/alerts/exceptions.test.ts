@@ -158,6 +158,8 @@ test.each<[string, Said[]]>([
   ['a node that must soon stay off', [{ ...LOST, facts: { soonOff: true } }]],
   ['an unfinished receive', [{ kind: 'unfinished-receive', incident: 'receive/b/1', node: 'b' }]],
   ['a guest that runs twice', [{ kind: 'guest-runs-twice', incident: 'guest/1/twice', node: 'b' }]],
+  ['a disk in doubt', [{ kind: 'disk-in-doubt', incident: 'guest/1/disk-in-doubt', node: 'b' }]],
+  ['a split', [{ kind: 'cluster-split', incident: 'quorum/split' }]],
   ['damaged data', [damage(3)]],
   ['a loss of quorum that resets a node', [quorum('will', 'b')]],
 ])('%s is told during a maintenance window, a run and a shutdown', (_, said) => {

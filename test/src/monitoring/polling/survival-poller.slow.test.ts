@@ -128,7 +128,7 @@ test('a card added by hand is posted within 15 minutes, and its bridge counts on
   await letTimePass(world, 8);
   expect(await verdicts(world)).toMatchObject({ 103: 'good' });
 
-  world.guest(103).config['net1'] = 'name=eth1,bridge=vmbr7,ip=dhcp,type=veth';
+  world.guest(103)!.config['net1'] = 'name=eth1,bridge=vmbr7,ip=dhcp,type=veth';
   await letTimePass(world, 15);
   await world.oscar.reads('HA may NOT START 103', 'has no bridge vmbr7', 'apply the configuration');
 
