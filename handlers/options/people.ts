@@ -41,7 +41,7 @@ export const peopleOption = defineOption<readonly string[]>({
 });
 
 /** The value is in seconds. The plan compares it with the limit of the config, and names that limit. */
-const readExpiry = durationReader(MINUTE, 100 * 365 * DAY);
+export const readExpiry = durationReader(MINUTE, 100 * 365 * DAY);
 
 export const expiresOption = defineOption({
   summary: 'How long it lasts',

@@ -68,6 +68,26 @@ test.each<Row>([
     { grants: [{ until: stampIn(0), sudo: true }] },
     refused('conflict', 'ended', 'for:8h sudo:yes'),
   ],
+  [
+    'adds to the present end',
+    { typed: { for: '+2d' }, grants: [{ until: stampIn(86_400) }] },
+    { intent: { until: stampIn(3 * 86_400) } },
+  ],
+  [
+    'adds nothing to access without an end',
+    { typed: { for: '+2d' }, grants: [{ until: undefined, adopted: true }] },
+    refused('conflict', 'no end to add to'),
+  ],
+  [
+    'adds nothing to access that has ended',
+    { typed: { for: '+2d' }, grants: [{ until: stampIn(0) }] },
+    needsGrant('The access ended'),
+  ],
+  [
+    'adds no more than the config allows',
+    { typed: { for: '+89d' }, grants: [{ until: stampIn(2 * 86_400) }] },
+    refused('bad-input', 'longer than the config allows'),
+  ],
   ['may add one second', { grants: [{ until: stampIn(28_799) }] }, done],
   ['must add something', { grants: [{ until: stampIn(28_800) }] }, lastsLonger],
   ['does not shorten access that has no end', { grants: [{ until: undefined }] }, lastsLonger],
