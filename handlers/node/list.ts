@@ -1,6 +1,7 @@
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { lastSeenNodeList } from '../cluster/last-seen/cards.ts';
 import { nodeListCard } from './overview/list-card.ts';
+import { describeVersions } from './overview/versions.ts';
 
 export const nodeList = defineCommand({
   name: 'node list',
@@ -14,7 +15,7 @@ export const nodeList = defineCommand({
   everyCluster: 'rows',
   async answer(_options, context) {
     const [nodes, guests] = await Promise.all([context.reader.nodes(), context.reader.guests()]);
-    return nodeListCard(nodes, guests, context);
+    return { ...nodeListCard(nodes, guests, context), details: await describeVersions(nodes, context.reader) };
   },
   answerFromMemory: (_options, seen, context) => lastSeenNodeList(seen, context),
 });

@@ -187,7 +187,9 @@ function verdictOn(guest: GuestDetail, facts: FailoverFacts): SurvivalVerdict {
 
 function offersToReplicate({ vmid }: GuestDetail, { to, wouldNotStart, fails }: Survival): CommandOffer[] {
   const target = wouldNotStart[0]?.node;
-  if (!target || wouldNotStart.length < to.length || fails?.kind !== 'disk' || fails.next) return [];
+  // One more replica helps where it is the first, or the last that is missing.
+  const helps = wouldNotStart.length === 1 || wouldNotStart.length === to.length;
+  if (!target || !helps || fails?.kind !== 'disk' || fails.next) return [];
   const options = { vmid: String(vmid), target };
   return [{ label: `Replicate ${vmid}`, style: 'primary', command: 'replication add', options }];
 }

@@ -6,6 +6,7 @@ import type { News } from '../../core/alerts/news.ts';
 import { hasTrait, isKind, kindInfo } from '../../core/alerts/news-kinds.ts';
 import { toSeconds } from '../../core/basics/time-units.ts';
 import type { CommandOffer } from '../../core/chat/card.ts';
+import { MAX_GUESTS_PER_REQUEST } from '../../core/commands/guest-selection.ts';
 import { ACKNOWLEDGE_LABEL } from '../../core/text/common-words.ts';
 import type { JudgeOffer } from '../../messages/offer-checks.ts';
 import {
@@ -111,9 +112,23 @@ function outageLogOffers({ kind, news, openedAt }: Incident): readonly CommandOf
 }
 
 export function offersFromDetectors(open: readonly News[]): readonly CommandOffer[] {
-  const all = distinctOffers(open.flatMap(({ offers = [] }) => offers));
+  const all = distinctOffers(withJointReplications(open.flatMap(({ offers = [] }) => offers)));
   // The last button after an outage is the one that ends it.
   return open.some(({ kind }) => kind === 'failover-cleanup') ? all : all.slice(0, MAX_BUTTONS);
+}
+
+/** Guests that need a replica on the same node share one button, and so one request. */
+function withJointReplications(offers: readonly CommandOffer[]): readonly CommandOffer[] {
+  const byRequest = Map.groupBy(offers, (offer) =>
+    offer.command === 'replication add' ? offer.options['target'] : offer,
+  );
+  return [...byRequest.values()].flatMap((same) => {
+    const [first] = same;
+    const vmids = [...new Set(same.map(({ options }) => options['vmid']))].slice(0, MAX_GUESTS_PER_REQUEST);
+    if (!first || vmids.length < 2) return same;
+    const label = `Replicate ${vmids.length} guests to ${first.options['target']}`;
+    return [{ ...first, label, options: { ...first.options, vmid: vmids.join(',') } }];
+  });
 }
 
 export function offersToFix(

@@ -8,3 +8,8 @@ test('node list shows the CPU load and memory of each node, or that it is unreac
   expect(card.table?.rows[1]).toEqual(['ovh2', 'UNREACHABLE', '', '', '', '1 unknown']);
   expect(card.table?.rows[0]?.join()).toMatch(/^ovh1,up,\d+ %,.*64 GiB/);
 });
+
+test('its Details give the versions of the nodes that are up, and equal ones once', async () => {
+  const { details } = await answerOf('node list', {}, withNodesOff(fourNodes(), 'ovh2'));
+  expect(details).toEqual([expect.stringMatching(/^ovh1, ovh3, ovh4: Proxmox VE \d.*, kernel \d/)]);
+});

@@ -77,7 +77,7 @@ describe('reading a command', () => {
     ['ct create ame:blog', 'it has no option ame:', 'did you mean hostname:?'],
     ['whoami zzz:1', 'it has no option zzz:', 'no options: /pve whoami'],
     ['ct create a b c', '"c" is one word too many', 'leave it out, or see the options: /pve help ct create'],
-    ['disk list 103 big', '"big" is one word too many', 'leave it out'],
+    ['task show a b', '"b" is one word too many', 'leave it out'],
     ['file versions 103 /srv/Shared Docs', '"Docs" is one word too many', 'part of the path, quote that'],
     ['qm clone 100 101 --full 0', 'commands of its own', 'makes a full copy'],
     ['hostname:robotoff', 'No command was given', '/pve help lists'],

@@ -196,6 +196,11 @@ test('guests that are backed up one after the other all stay off the card', () =
   expect(shown(one)).toMatchObject({ title: 'Backup FAILED: 104 mongodb', buttons: ['Retry 104'] });
 });
 
+test('an alert that several retries have ended counts all its guests', () => {
+  const [one] = told(onOvh2, good(103), { ...good(104), phase: 'ends' });
+  expect(shown(one).title).toBe('Resolved: all 2 guests are backed up again');
+});
+
 test('one button retries the guests that a job never came to, without those that are backed up since', () => {
   const early = { ...onOvh2, guests: [], facts: { storage: 'backups', notReached: [103, 104, 105] } };
   const [first] = incidentOffers(told(early, good(104))[0]!, scenario, () => true);
