@@ -7,7 +7,7 @@ on:
   workflow_call:
     inputs:
       extent:
-        description: With sample, the parts of .ci/run run side by side. With all, one job runs .ci/run all.
+        description: With sample, the parts of .ci/run run side by side. With all, those of .ci/run all, with every story.
         type: string
         default: sample
       seed:
@@ -30,7 +30,7 @@ jobs:
       # A failed part can be repeated alone, so the others go on.
       fail-fast: false
       matrix:
-        part: ${{ fromJSON(inputs.extent == 'all' && '["all"]' || '["fast", "slow 1/4", "slow 2/4", "slow 3/4", "slow 4/4"]') }}
+        part: ${{ fromJSON(inputs.extent == 'all' && '["all 1/4", "all 2/4", "all 3/4", "all 4/4"]' || '["fast", "slow 1/4", "slow 2/4", "slow 3/4", "slow 4/4"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ inputs.extent == 'all' && 300 || 30 }}
     # .ci/run installs Debian's packages, and only as root. The tests of the node program make mounts, namespaces and
@@ -38,6 +38,9 @@ jobs:
     container:
       image: node:24-bookworm
       options: --privileged --init --shm-size 2g
+    env:
+      # Only .ci/run all reads this.
+      BASCULE_STORIES: all
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
+import { IS_FULL_RUN, SEED, storyCount } from '../../support/setup/extent.ts';
 import { badMomentScenarioOf, describeScenario, nightScenarioOf } from './scenario.ts';
 import { playOutage } from './story.ts';
 
@@ -12,7 +12,7 @@ import { playOutage } from './story.ts';
 const SAMPLE = IS_FULL_RUN ? [7, 2] : [7];
 
 const askedFor = process.env['BASCULE_OUTAGES'];
-const fresh = Array.from({ length: Number(askedFor ?? (IS_FULL_RUN ? 20 : 0)) }, (_, index) => SEED + index);
+const fresh = Array.from({ length: Number(askedFor ?? storyCount(20)) }, (_, index) => SEED + index);
 
 for (const scenario of [...(askedFor === undefined ? SAMPLE : []), ...fresh].map(badMomentScenarioOf)) {
   test(`every guest ends at home, with its data and a working replication, with ${describeScenario(scenario)}`, async () => {

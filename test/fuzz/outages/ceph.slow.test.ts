@@ -6,7 +6,7 @@ import { cephBlocksIo, cephOf, setCephDaemon, setCephDisk } from '../../../adapt
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
-import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
+import { SEED, storyCount } from '../../support/setup/extent.ts';
 import { SeededRandom } from '../requests/seeded-random.ts';
 import { textOf } from './channel.ts';
 import { ChatUser } from './chat-user.ts';
@@ -101,7 +101,7 @@ const linesFor = (node: string) => [
 const warns = ({ plan }: RequestRecord) => plan.risks.some(({ code }) => code.startsWith('ceph-'));
 
 const askedFor = process.env['BASCULE_OUTAGES'];
-const fresh = Array.from({ length: Number(askedFor ?? (IS_FULL_RUN ? 24 : 0)) }, (_, index) => SEED + index);
+const fresh = Array.from({ length: Number(askedFor ?? storyCount(24)) }, (_, index) => SEED + index);
 
 test.each([...(askedFor === undefined ? [0, 1] : []), ...fresh])(
   'seed %i: while daemons fail, no plan without a warning blocks I/O, and none is refused on a healthy Ceph',

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
+import { SEED, storyCount } from '../../support/setup/extent.ts';
 import { SeededRandom } from '../requests/seeded-random.ts';
 import { textOf } from './channel.ts';
 import { ChatUser } from './chat-user.ts';
@@ -18,7 +18,7 @@ const SAMPLE = [
 ];
 
 const askedFor = process.env['BASCULE_OUTAGES'];
-const fresh = Array.from({ length: Number(askedFor ?? (IS_FULL_RUN ? 40 : 0)) }, (_, index) => ({
+const fresh = Array.from({ length: Number(askedFor ?? storyCount(40)) }, (_, index) => ({
   seed: SEED + index,
   returnsAfter: 60 + new SeededRandom((SEED + index) * 43 + 17).below(141),
   master: (SEED + index) % 2 === 0 ? 'pve1' : 'pve2',

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { ManualClock, startSimulator } from '../../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
-import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
+import { SEED, storyCount } from '../../support/setup/extent.ts';
 import { SeededRandom } from '../requests/seeded-random.ts';
 import { textOf } from './channel.ts';
 import { ChatUser } from './chat-user.ts';
@@ -50,7 +50,7 @@ async function losePool({ simulator }: PoolWorld, name: string, failure: (typeof
 }
 
 const askedFor = process.env['BASCULE_OUTAGES'];
-const fresh = Array.from({ length: Number(askedFor ?? (IS_FULL_RUN ? 18 : 0)) }, (_, index) => SEED + index);
+const fresh = Array.from({ length: Number(askedFor ?? storyCount(18)) }, (_, index) => SEED + index);
 
 for (const seed of [...(askedFor === undefined ? [0, 1, 5] : []), ...fresh]) {
   const scenario: Scenario = { ...upsetScenarioOf(seed), guests: GUESTS, schedule: '*/1', upset: undefined };

@@ -3,7 +3,7 @@ import { ManualClock, startSimulator } from '../../../adapters/simulator/index.t
 import { simulatedPrograms } from '../../../adapters/simulator/shell/programs.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
-import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
+import { SEED, storyCount } from '../../support/setup/extent.ts';
 import { SeededRandom } from '../requests/seeded-random.ts';
 import { claimsOn, textOf } from './channel.ts';
 import { ChatUser } from './chat-user.ts';
@@ -153,7 +153,7 @@ async function namedAfter(scenario: Scenario, gap: Gap | undefined, forgotten?: 
 /** In the last, the returning node starts a guest in the first second of its boot task. */
 const SAMPLE = [15, 1, 861_466_846];
 const askedFor = process.env['BASCULE_OUTAGES'];
-const fresh = Array.from({ length: Number(askedFor ?? (IS_FULL_RUN ? 24 : 0)) }, (_, index) => SEED + index);
+const fresh = Array.from({ length: Number(askedFor ?? storyCount(24)) }, (_, index) => SEED + index);
 
 for (const seed of [...(askedFor === undefined ? SAMPLE : []), ...fresh]) {
   const scenario: Scenario = { ...upsetScenarioOf(seed), ha: 'equal priorities', schedule: '*/15', upset: undefined };

@@ -6,7 +6,7 @@ import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { hasTrait } from '../../../src/core/alerts/news-kinds.ts';
 import { GIB } from '../../../src/core/basics/byte-units.ts';
 import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
-import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
+import { SEED, storyCount } from '../../support/setup/extent.ts';
 import { SeededRandom } from '../requests/seeded-random.ts';
 import { textOf } from './channel.ts';
 import { ChatUser } from './chat-user.ts';
@@ -132,7 +132,7 @@ async function playOutage(world: OffWorld, { outage, off, living, areOffBefore, 
 }
 
 const askedFor = process.env['BASCULE_OUTAGES'];
-const fresh = Array.from({ length: Number(askedFor ?? (IS_FULL_RUN ? 24 : 0)) }, (_, index) => SEED + index);
+const fresh = Array.from({ length: Number(askedFor ?? storyCount(24)) }, (_, index) => SEED + index);
 
 for (const seed of [...(askedFor === undefined ? [0, 4, 2] : []), ...fresh]) {
   const scenario = scenarioOf(seed);

@@ -4,7 +4,7 @@ import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { GIB } from '../../../src/core/basics/byte-units.ts';
 import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
 import { listen } from '../../support/platforms/loopback.ts';
-import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
+import { SEED, storyCount } from '../../support/setup/extent.ts';
 import { SeededRandom } from '../requests/seeded-random.ts';
 import { textOf } from './channel.ts';
 import { ChatUser } from './chat-user.ts';
@@ -84,7 +84,7 @@ async function playUpset(world: SplitWorld, { upset }: Scenario): Promise<string
 }
 
 const askedFor = process.env['BASCULE_OUTAGES'];
-const fresh = Array.from({ length: Number(askedFor ?? (IS_FULL_RUN ? 12 : 0)) }, (_, index) => SEED + index);
+const fresh = Array.from({ length: Number(askedFor ?? storyCount(12)) }, (_, index) => SEED + index);
 
 for (const scenario of [...(askedFor === undefined ? [2, 3] : []), ...fresh].map(scenarioOf)) {
   const { seed, upset, end, off, minutes } = scenario;

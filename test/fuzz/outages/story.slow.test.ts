@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { MINUTE } from '../../../src/core/basics/time-units.ts';
-import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
+import { IS_FULL_RUN, SEED, storyCount } from '../../support/setup/extent.ts';
 import { textOf } from './channel.ts';
 import { describeScenario, GUESTS, scenarioOf } from './scenario.ts';
 import { playOutage } from './story.ts';
@@ -54,7 +54,7 @@ const SORTS_OF_CLAIM = [
 ];
 
 const askedFor = process.env['BASCULE_OUTAGES'];
-const count = Number(askedFor ?? (IS_FULL_RUN ? 200 : 0));
+const count = Number(askedFor ?? storyCount(200));
 
 if (askedFor === undefined) {
   test('the cards are true in a sample of outages that tests every sort of claim', async () => {

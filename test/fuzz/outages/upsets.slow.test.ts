@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { MINUTE } from '../../../src/core/basics/time-units.ts';
-import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
+import { SEED, storyCount } from '../../support/setup/extent.ts';
 import { harms } from './oracle.ts';
 import { describeScenario, GUESTS, upsetScenarioOf } from './scenario.ts';
 import { playOutage } from './story.ts';
@@ -25,7 +25,7 @@ const JUST_RECOVERED = 354_772_922;
 const STEP_HAS_WORKED = [152_076_371, 725_673_011];
 
 const askedFor = process.env['BASCULE_OUTAGES'];
-const fresh = Array.from({ length: Number(askedFor ?? (IS_FULL_RUN ? 40 : 0)) }, (_, index) => SEED + index);
+const fresh = Array.from({ length: Number(askedFor ?? storyCount(40)) }, (_, index) => SEED + index);
 
 const known = [...SAMPLE, GIVEN_UP, ONLY_MOVED, JUST_RECOVERED, ...STEP_HAS_WORKED];
 const seeds = new Set([...(askedFor === undefined ? known : []), ...fresh]);

@@ -7,6 +7,19 @@ export const SEED = Number(process.env['BASCULE_SEED'] ?? 20_261_217);
 /** Returns how many of a sweep's made-up cases this run tries: all of them, or a tenth. */
 export const sweepSize = (all: number): number => (IS_FULL_RUN ? all : Math.ceil(all / 10));
 
+/** `npm run test:all` has this seed, unless another is named. */
+const FIXED_SEED = 354_772_885;
+const playsAllStories = SEED !== FIXED_SEED || process.env['BASCULE_STORIES'] === 'all';
+
+/**
+ * Returns how many random stories this run plays beside the chosen ones. Those of the fixed seed are the same each time
+ * and take most of the run, so only a release plays them all.
+ */
+export function storyCount(all: number, inSample = 0): number {
+  if (!IS_FULL_RUN) return inSample;
+  return playsAllStories ? all : Math.ceil(all / 10);
+}
+
 /**
  * Yields the numbers of the journal writes at which a bot is killed, until the caller stops. A sample takes every seventh:
  * a step has two writes, so it meets both kinds. Kills before and after a write take different ones.

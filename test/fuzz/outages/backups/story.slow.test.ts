@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { IS_FULL_RUN, SEED } from '../../../support/setup/extent.ts';
+import { SEED, storyCount } from '../../../support/setup/extent.ts';
 import { ALERT_KINDS } from './failures.ts';
 import { LATE_APPROVAL_RULES } from './late-approvals.ts';
 import { describeScenario, scenarioOf } from './scenario.ts';
@@ -65,7 +65,7 @@ const RULES = [
 ];
 
 const askedFor = process.env['BASCULE_OUTAGES'];
-const count = Number(askedFor ?? (IS_FULL_RUN ? 200 : 0));
+const count = Number(askedFor ?? storyCount(200));
 
 if (askedFor === undefined) {
   test('backups and restores are green only on proof, in a sample of stories that tests every rule', async () => {

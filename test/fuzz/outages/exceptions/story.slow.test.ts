@@ -1,6 +1,6 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import { NEWS_KINDS } from '../../../../src/core/alerts/news-kinds.ts';
-import { IS_FULL_RUN, SEED } from '../../../support/setup/extent.ts';
+import { SEED, storyCount } from '../../../support/setup/extent.ts';
 import type { Verdict, Way } from './ground-truth.ts';
 import { LEFT_OUT } from './left-out.ts';
 import { type Nodes, PROBLEMS } from './problems.ts';
@@ -46,7 +46,7 @@ const SAMPLE: readonly [Nodes, problem: string, Way, next: string, Verdict][] = 
 ];
 
 const askedFor = process.env['BASCULE_OUTAGES'];
-const count = Number(askedFor ?? (IS_FULL_RUN ? 8 * PROBLEMS.length : 1));
+const count = Number(askedFor ?? storyCount(8 * PROBLEMS.length, 1));
 
 for (const [nodes, name, way, next, verdict] of askedFor === undefined ? SAMPLE : []) {
   const scenario = { seed: 1, nodes, problem: PROBLEMS.find((problem) => problem.name === name)!, way, next };

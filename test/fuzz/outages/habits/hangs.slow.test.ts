@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { IS_FULL_RUN, SEED } from '../../../support/setup/extent.ts';
+import { IS_FULL_RUN, SEED, storyCount } from '../../../support/setup/extent.ts';
 import type { Question } from '../hangs/ground-truth.ts';
 import { describeTrouble, type Scenario, scenarioOf, type Trouble } from '../hangs/scenario.ts';
 import { Story, TROUBLES_AT } from '../hangs/story.ts';
@@ -52,7 +52,7 @@ function testStory(site: Site, scenario: Scenario, mustBeTold: readonly Question
 }
 
 const askedFor = process.env['BASCULE_OUTAGES'];
-const count = Number(askedFor ?? (IS_FULL_RUN ? 44 : 0));
+const count = Number(askedFor ?? storyCount(44));
 
 for (const [site, sample, questions] of SAMPLE) {
   if (askedFor === undefined && (IS_FULL_RUN || site !== THREE_NODES))

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { IS_FULL_RUN, SEED } from '../../../support/setup/extent.ts';
+import { SEED, storyCount } from '../../../support/setup/extent.ts';
 import { COMMANDS } from './oracle.ts';
 import { describeScenario, scenarioOf } from './scenario.ts';
 import { playHangs } from './story.ts';
@@ -29,7 +29,7 @@ const RULES = [
 ];
 
 const askedFor = process.env['BASCULE_OUTAGES'];
-const count = Number(askedFor ?? (IS_FULL_RUN ? 200 : 0));
+const count = Number(askedFor ?? storyCount(200));
 
 if (askedFor === undefined) {
   test('what hangs, vanishes or never begins is told and not green, in a sample of stories that tests every rule', async () => {
