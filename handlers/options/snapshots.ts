@@ -1,6 +1,8 @@
 import { DAY, MINUTE } from '../../src/core/basics/time-units.ts';
 import { SCHEDULED_SNAPSHOT_NAME } from '../../src/core/site/house-rules.ts';
+import { meansNoEnd } from '../../src/core/text/read-duration.ts';
 import { AUTOSNAP_NAME } from '../guest/snapshots.ts';
+import { untilTimeOption } from './alerts.ts';
 import { defineOption, durationReader, type OptionReading, quoteTyped } from './define.ts';
 
 /** Proxmox reads the name as a pve-configid, in which upper and lower case differ. */
@@ -53,3 +55,16 @@ export const olderThanOption = defineOption({
   takes: 'words',
   read: durationReader(MINUTE, 3650 * DAY),
 });
+
+const readLifetime = durationReader(MINUTE, 3650 * DAY);
+
+/** `for:never` is an infinite number of seconds. */
+export const snapshotEndOptions = {
+  for: defineOption({
+    summary: 'How long it is kept before Bascule deletes it; default: with no end',
+    example: 'for:3d',
+    takes: 'words',
+    read: (text) => (meansNoEnd(text) ? { value: Number.POSITIVE_INFINITY } : readLifetime(text)),
+  }),
+  until: untilTimeOption,
+};

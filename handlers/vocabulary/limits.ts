@@ -11,7 +11,7 @@ const asInHelp = (word: string): string =>
     .join(' ');
 
 const NAME_THE_GUESTS = cardText`Bascule needs the guests by name, tag or pool. Write web1,web2 or tag:web or pool:staging in place of the guest. ${asCode('{root}list')} shows the guests.`;
-const DELETE_SNAPSHOTS = cardText`Bascule deletes snapshots by name, also on several guests: ${asCode('{root}snapshot delete tag:TAG NAME')}. ${asCode('{root}snapshot list older:7d')} shows the old ones.`;
+const DELETE_SNAPSHOTS = cardText`Bascule deletes snapshots by name or by age: ${asCode('{root}snapshot delete tag:TAG NAME')} or ${asCode('{root}snapshot delete older:30d')}. ${asCode('{root}snapshot list older:7d')} shows the old ones.`;
 const ROLES_ARE_IN_CONFIG = cardText`Roles are set in the config of Bascule, not from the chat. ${asCode('{root}whoami')} shows yours.`;
 const JOB_EXAMPLE = asCode('{root}replication add GUEST NODE schedule:*/30 rate:50');
 const CHANGE_A_JOB = cardText`Bascule changes the schedule or rate of a job with ${JOB_EXAMPLE}. For other settings, in Proxmox: the guest → Replication.`;

@@ -54,6 +54,13 @@ export class Notices {
     }
   }
 
+  /** Whether one of its channels has the notice. A message that was given up has no id. */
+  async isPosted(cluster: string, key: string): Promise<boolean> {
+    for (const index of noticePlaces(this.#parts.config, cluster).keys())
+      if ((await this.#parts.store.message(noticeMessageKey(cluster, key, index)))?.posted?.message) return true;
+    return false;
+  }
+
   /** Whether the notice still shows this button. One from an older state of the notice may no longer make sense. */
   async stillShows({ cluster, notice, ref }: StoredOffer): Promise<boolean> {
     for (const index of noticePlaces(this.#parts.config, cluster).keys()) {

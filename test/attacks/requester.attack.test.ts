@@ -18,7 +18,7 @@ const people = {
 };
 
 const MAY_ASK =
-  /^((ct|vm)\.(create|start|reboot|shutdown|resize)|ssh\.(grant|extend|sync|revoke)|person\.add|snapshot\.create|file\.(restore|undo)|service\.restart|proxy\.add)$/;
+  /^((ct|vm)\.(create|start|reboot|shutdown|resize)|ssh\.(grant|extend|sync|revoke)|person\.add|snapshot\.(create|delete|rollback)|file\.(restore|undo)|service\.restart|proxy\.add)$/;
 
 /** Hands Vera's line straight to the bot, which is cheaper than Slack. Resolves the titles of its replies. */
 async function types({ bot }: World, text: string): Promise<string> {

@@ -134,6 +134,13 @@ describe.each(['team', 'strict', 'solo', 'lead'] as const)('preset %s', (preset)
     expect(sync(['only-removals'], 'key-drift', 'ct.destroy')).toBe('denied');
   });
 
+  test('snapshot-ends deletes only what has ended', () => {
+    const answerTo = (action: string, riskCodes: string[]) =>
+      decide(asksItself('snapshot-ends', action, robotoff, { riskCodes })).answer;
+    expect(answerTo('snapshot.delete', ['ended', 'several-snapshots'])).toBe('allowed');
+    expect([answerTo('snapshot.delete', []), answerTo('snapshot.rollback', ['ended'])]).toEqual(['denied', 'denied']);
+  });
+
   test('ceph-noout unsets only what has ended without a disk down', () => {
     const answer = (action: string, code: string) =>
       decide(asksItself('ceph-noout', action, robotoff, { riskCodes: [code] })).answer;

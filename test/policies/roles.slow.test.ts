@@ -11,6 +11,9 @@ function answer(options: Partial<PolicyOptions>, action: string, given: object =
 
 const rule = (text: string) => ({ siteDir: site({ 'site.cedar': `@id("site.rule") ${text};` }) });
 
+const TYPED = { confirmed: true, typed: true, secondFactor: true };
+const BY_ADMINS = { approvals: { operator: 2, admin: 2 }, approvers: 2 };
+
 describe.each(['team', 'strict', 'solo', 'lead'] as const)('a requester under %s', (preset) => {
   // biome-ignore format: this is a table
   test.each([
@@ -23,13 +26,26 @@ describe.each(['team', 'strict', 'solo', 'lead'] as const)('a requester under %s
     ['proves her first link', 'person.add', { proven: true }, 'allowed'],
     ['but no second one', 'person.add', { proven: true, riskCodes: ['relink'] }, 'approvals'],
     ['names nobody else', 'ssh.revoke', { namesOthers: true }, 'denied'],
+    ['may ask to delete a snapshot', 'snapshot.delete', {}, 'approvals'],
+    ['deletes it with an operator’s approval', 'snapshot.delete', votesOf(1), 'allowed'],
+    ['deletes no snapshots by list or by age', 'snapshot.delete', { riskCodes: ['several-snapshots'] }, 'denied'],
+    ['is not rolled back by operators', 'snapshot.rollback', { ...TYPED, ...votesOf(2) }, expect.stringMatching(/^approvals/)],
+    ['is rolled back with admins', 'snapshot.rollback', { ...TYPED, ...BY_ADMINS }, 'allowed'],
+    ['types a rollback all the same', 'snapshot.rollback', { ...BY_ADMINS, secondFactor: true }, 'typed-confirmation'],
     ['gets nothing whose effects destroy data', 'ct.resize', { risk: 'destructive' }, 'denied'],
-  ])('%s', (_, action, given, expected) => expect(answer({ preset }, action, given)).toBe(expected));
+  ])('%s', (_, action, given, expected) => expect(answer({ preset }, action, given)).toEqual(expected));
 });
 
 test('what a site forbids its operators is forbidden to requesters', () => {
   const options = rule('forbid (principal in Role::"operator", action == Action::"ct.reboot", resource)');
   expect([answer(options, 'ct.reboot'), answer(options, 'ct.start')]).toEqual(['denied', 'approvals']);
+});
+
+test.each(['snapshot.delete', 'snapshot.rollback'])('a site can take %s from requesters again', (action) => {
+  const ofRequesters = rule(`forbid (principal, action == Action::"${action}", resource) when { context.asRequester }`);
+  const ofOperators = rule(`forbid (principal in Role::"operator", action == Action::"${action}", resource)`);
+  expect([answer(ofRequesters, action), answer(ofOperators, action)]).toEqual(['denied', 'denied']);
+  expect(answer(ofRequesters, action, {}, ['requester', 'admin'])).not.toBe('denied');
 });
 
 test('the role takes nothing from somebody who has more', () => {

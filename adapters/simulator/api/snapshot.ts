@@ -79,6 +79,20 @@ function snapshotConfig(call: RouteCall, kind: SimulatedGuest['kind']): unknown 
   return { ...snapshot.config, snaptime: snapshot.snaptime };
 }
 
+/** It starts no task. Only for a VM does a lock prevent it. */
+function describeSnapshot(call: RouteCall, kind: SimulatedGuest['kind']): null {
+  const guest = requireGuestOnNode(call, kind);
+  const { description, snapname } = call.params;
+  if (description === undefined) return null;
+  if (kind === 'qemu' && guest.lock) throw serverError(`VM is locked (${guest.lock})`);
+  const index = guest.snapshots.findIndex(({ name }) => name === snapname);
+  const snapshot = guest.snapshots[index];
+  if (!snapshot) throw serverError(`snapshot '${snapname}' does not exist`);
+  requireWritableConfig(call, kind, guest.vmid);
+  guest.snapshots[index] = { ...snapshot, description: `${description.trimEnd()}\n` };
+  return null;
+}
+
 const ids = { node: nodeParam, vmid: vmidParam };
 const snapname = formatParam('pve-configid', { maxLength: 40 });
 const snapshotIds = { ...ids, snapname };
@@ -115,6 +129,13 @@ export const snapshotRoutes: ApiRoute[] = (['lxc', 'qemu'] as const).flatMap((ki
       checkRights: (call) =>
         requireAnyPrivilege(call, `/vms/${call.params.vmid}`, 'VM.Snapshot', 'VM.Snapshot.Rollback', 'VM.Audit'),
       run: (call) => snapshotConfig(call, kind),
+    },
+    {
+      method: 'PUT',
+      path: `${path}/{snapname}/config`,
+      rules: createRules,
+      checkRights: guestPrivilegeCheck('VM.Snapshot'),
+      run: (call) => describeSnapshot(call, kind),
     },
     {
       method: 'POST',

@@ -45,7 +45,12 @@ import {
   switchReplicationStep,
 } from '../../../src/core/operations/replication.ts';
 import { changeReplicationStep } from '../../../src/core/operations/replication-settings.ts';
-import { createSnapshotStep, deleteSnapshotStep, rollbackStep } from '../../../src/core/operations/snapshots.ts';
+import {
+  createSnapshotStep,
+  deleteSnapshotStep,
+  rollbackStep,
+  setSnapshotEndStep,
+} from '../../../src/core/operations/snapshots.ts';
 import { isApiCall, type PlannedStep, RUN_MARKER } from '../../../src/core/plans/plan.ts';
 import { BackupJobsAnswer } from '../../../src/core/pve/answers/for-commands.ts';
 import { type ApiRead, apiReads } from '../../../src/core/pve/api-reads.ts';
@@ -335,6 +340,9 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
     growDiskStep(ct, 'rootfs', 'local-zfs:subvol-103-disk-0', 1536 * 1024 ** 2),
     growDiskStep(vm, 'scsi0', 'local-zfs:vm-200-disk-0', 1024 ** 4),
   ],
+  setSnapshotEndStep: [ct, vm].map((guest) =>
+    setSnapshotEndStep(guest, { name: 'b2', at: 1, description: 'v2' }, undefined),
+  ),
   rollbackStep: [rollbackStep(ct, 'before-upgrade'), rollbackStep(vm, 'b2')],
 };
 

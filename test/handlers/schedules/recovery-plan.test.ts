@@ -29,6 +29,8 @@ async function after(ms: number): Promise<readonly Notice[]> {
   now += ms;
   notices = [];
   const context: ScheduleContext = {
+    anybodysRequests: async () => [],
+    isPosted: async () => true,
     hasBudget: async () => true,
     dueAt: () => 0,
     onlyWatches: false,

@@ -19,6 +19,8 @@ describe('snapshot keep on its schedule', () => {
     const notices: Notice[] = [];
     const open: Plan[] = [];
     const context: ScheduleContext = {
+      anybodysRequests: async () => [],
+      isPosted: async () => true,
       hasBudget: async () => true,
       dueAt: () => 0,
       onlyWatches: false,

@@ -120,9 +120,9 @@ describe('snapshot list', () => {
     expect(card.title).toBe('No snapshots in Proxmox, others unknown: CT 110 metabase');
   });
 
-  test('none says how to make one', async () => {
+  test('without SSH, ZFS may have others, and the card says how to make one', async () => {
     expect(await list(fourNodes(), '110')).toMatchObject({
-      title: 'No snapshots: CT 110 metabase',
+      title: 'No snapshots in Proxmox: CT 110 metabase',
       lines: ['Next: /pve snapshot create vmid:110 snapshot:before-upgrade'],
     });
   });

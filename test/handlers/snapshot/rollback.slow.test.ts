@@ -167,7 +167,7 @@ describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
       [],
     );
     await world.vera.says('snapshot list 120');
-    await world.vera.reads('No snapshots: CT 120 staging');
+    await world.vera.reads('No snapshots in Proxmox: CT 120 staging');
   });
 
   test('a VM likewise; rolled back with start:no it stays stopped', async () => {

@@ -122,7 +122,7 @@ describe.each(['8.4', '9.2'] as const)('the rights that setup pve prints, on PVE
       ['vm list', '201'],
       ['vm show 201', '201'],
       ['replication list', '103-0'],
-      ['snapshot list 103', 'No snapshots: CT 103'],
+      ['snapshot list 103', 'No snapshots'],
     ];
     for (const [line, shown] of looks) {
       const before = vera.sees().length;

@@ -78,6 +78,7 @@ test('only these commands take several guests', () => {
     'set',
     'snapshot create',
     'snapshot delete',
+    'snapshot extend',
     'backup run',
     'replication add',
     'ssh grant',

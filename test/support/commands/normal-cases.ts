@@ -21,6 +21,9 @@ const scheduled = [
   snapshot('bascule-hourly-20261113T2007', 41, { description: 'scheduled hourly\nbascule:r-0' }),
   snapshot('bascule-hourly-20261114T2007', 17, { description: 'scheduled hourly\nbascule:r-1' }),
 ];
+const ending = snapshot('prepatch', 2, {
+  description: 'v2\nBascule: to be deleted after 20261117T120000Z\nbascule:r-2 by alice',
+});
 const older = fileVersion('autodaily261114020001', 36, 'timeout 60;\n');
 const file = { vmid: '103', path: '/etc/nginx/nginx.conf', from: older.from, overwrite: 'yes' };
 const nodes = filesOn({ versions: { ovh1: [fileVersion('live', 0, 'timeout 1;\n'), older] } });
@@ -136,6 +139,7 @@ export const normal: Readonly<Record<string, Normal>> = {
   'vm reboot': [{ vmid: 'win' }, () => {}],
   'snapshot create': [{ vmid: 'robotoff', snapshot: 'v3', notes: 'before v3' }, () => {}],
   'snapshot delete': [{ vmid: '103', snapshot: 'autodaily261114020001' }, () => {}],
+  'snapshot extend': [{ vmid: '103', snapshot: 'prepatch', for: '7d' }, (world) => world.snapshots[103]!.push(ending)],
   'snapshot keep': [{ vmid: '103' }, (world) => world.snapshots[103]!.push(...scheduled)],
   'snapshot rollback': [{ vmid: '103', snapshot: 'before-upgrade' }, () => {}],
   'backup delete': [

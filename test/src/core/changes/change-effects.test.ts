@@ -61,7 +61,7 @@ const TABLE: readonly Row[] = [
   [['ha remove'], ['ends-failover'], NO_LOCK],
   [['ha set', 'node shutdown'], ['interrupts'], NO_LOCK],
   [[...both('start', 'rename', 'protect', 'unprotect'), 'rules enforce', 'rules except', 'rules fix'], [], ALL],
-  [['set'], [], ALL],
+  [['set', 'snapshot extend'], [], ALL],
   [['set, of a VM’s hardware'], ['adds-size'], ALL],
   [['set, of its address', 'set, of its VLAN'], ['interrupts'], ALL],
   // A VM moves while it runs, and a file that is replaced is kept beside the new one.

@@ -64,6 +64,17 @@ test.each<Row>([
   ['does not answer for a node that is off', dropped, UNANSWERED, off('ovh1')],
 ])('the probe snapshot-gone %s', (_name, ...row) => expectProbeAnswer(...row));
 
+const ends = { kind: 'snapshot-ends', ...CT, snapshot: 'v1', at: 100, end: '20270120T080000Z' } as const;
+const withEnd = (stamp: string) => ({ description: `Bascule: to be deleted after ${stamp}\n${OUR_MARK}\n` });
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['is so with that end', ends, is('already'), v1(withEnd(ends.end))],
+  ['is absent with another', ends, is('absent'), v1(withEnd('20270115T080000Z'))],
+  ['is so without one, if none is wanted', { ...ends, end: '' }, is('already'), v1()],
+  ['is unknown of a namesake', ends, is('unknown'), v1({ ...withEnd(ends.end), snaptime: 101 })],
+])('the probe snapshot-ends %s', (_name, ...row) => expectProbeAnswer(...row));
+
 const rolledBack = { kind: 'snapshot-rolled-back', ...VM, snapshot: 'v1' } as const;
 
 // biome-ignore format: this is a table

@@ -1,0 +1,77 @@
+import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
+import { refusingAs, throwRefusal } from '../../src/core/failure.ts';
+import { SET_SNAPSHOT_END, setSnapshotEndStep } from '../../src/core/operations/snapshots.ts';
+import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { endOfSnapshot } from '../../src/core/pve/snapshot-end.ts';
+import { formatDateAndTime } from '../../src/core/text/format.ts';
+import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { findSnapshot } from '../guest/snapshots.ts';
+import { requireGuestReachable } from '../operations/preconditions.ts';
+import { guestOption, optional, snapshotEndOptions, snapshotOption } from '../options/index.ts';
+import { describePeriod, endFromNow, failWithoutPeriod, type PeriodOptions, recordedEnd } from '../options/period.ts';
+import { describePlannedEnd, type EndIntent, endIntentOf, readSnapshotPeriod } from './ends/period.ts';
+
+type ExtendIntent = EndIntent & { readonly guest: string; readonly snapshot: string };
+
+export const snapshotExtend = defineCommand({
+  name: 'snapshot extend',
+  summary: 'Keep a snapshot that has an end for longer, or for good',
+  examples: ['snapshot extend 103 before-upgrade for:7d', 'snapshot extend tag:db before for:never'],
+  options: {
+    vmid: guestOption,
+    snapshot: snapshotOption,
+    for: { ...optional(snapshotEndOptions.for, 'How long it is kept from now on, or never'), neededWithout: 'until' },
+    until: optional(snapshotEndOptions.until),
+  },
+  positional: ['vmid', 'snapshot'],
+  // Whoever may take a snapshot without an end loses nothing by keeping one.
+  action: 'snapshot.create',
+  byHand: SET_SNAPSHOT_END.byHand,
+  privileges: SET_SNAPSHOT_END.privileges,
+  risk: 'routine',
+  severalGuests: true,
+  atSetTime: false,
+  version: 1,
+  plan,
+  preview: (plan) => previewCard(plan, []),
+  result: ({ intent }, run) =>
+    resultCard(`Snapshot kept: ${intent.snapshot} of ${intent.guest}`, run, [describePlannedEnd(intent, run)]),
+});
+
+async function plan(
+  wanted: PeriodOptions & { readonly vmid: string; readonly snapshot: string },
+  context: PlanContext<ExtendIntent>,
+): Promise<PlanBody<ExtendIntent>> {
+  const { clock, joint, reader, zone } = context;
+  const { snapshot: name } = wanted;
+  const found = await reader.findGuest(wanted.vmid);
+  const label = guestLabel(found);
+  const what = `The end of snapshot ${name} of ${label} was not changed`;
+  return refusingAs(what, async () => {
+    if (wanted.for === undefined && wanted.until === undefined) failWithoutPeriod();
+    const period = readSnapshotPeriod(wanted, context);
+    await requireGuestReachable(found, context);
+    const [detail, list] = await Promise.all([reader.guestDetail(found), reader.snapshots(found)]);
+    if (joint && !list.all.some((snapshot) => snapshot.name === name))
+      throwRefusal('not-found', { why: `The guest has no snapshot ${name}`, next: '', needless: true });
+    const { snapshot, guard } = findSnapshot(list, name, found, context);
+    const end = endOfSnapshot(snapshot);
+    // Otherwise the right to take a snapshot would be enough to have somebody else's deleted.
+    if (end === undefined)
+      return throwRefusal('conflict', { why: 'It was given no end', next: 'nothing to do', needless: true });
+    const soFar = formatDateAndTime(end, zone);
+    if (period && endFromNow(period, clock.now()) <= end) {
+      const next = 'choose a later end: for: counts from now';
+      throwRefusal('conflict', { why: `It is already kept until ${soFar}`, next, needless: true });
+    }
+    return {
+      refusal: what,
+      target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
+      title: `Keep snapshot ${name} of ${label} ${describePeriod(period, zone)}`,
+      intent: { guest: label, snapshot: name, ...endIntentOf(period, zone) },
+      guards: [guard],
+      observations: [{ label: 'End so far', value: soFar, stands: 'in-summary' }],
+      steps: [setSnapshotEndStep(found, snapshot, period && recordedEnd(period))],
+    };
+  });
+}
