@@ -18,11 +18,12 @@ export const guestSettingsFrom = (rows: z.output<typeof PendingSettingsAnswer>):
   );
 
 export const storedVolumesFrom = (rows: z.output<typeof StorageContentAnswer>): readonly StoredVolume[] =>
-  rows.map(({ volid, content = '', vmid, size = 0, ctime = 0, notes, protected: isProtected }) => ({
+  rows.map(({ volid, content = '', vmid, size = 0, used, ctime = 0, notes, protected: isProtected }) => ({
     volid,
     content,
     vmid,
     size,
+    used,
     at: ctime,
     notes,
     protected: isProtected,

@@ -1,6 +1,7 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { GuestDetail } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
+import { isReattachedBy } from '../../src/core/operations/disk/reattach.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { readVolumeUse, volumeName } from '../../src/core/pve/volume-use.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
@@ -70,12 +71,13 @@ const usersUnknown = ({ vmid }: GuestDetail, why: string): PlanDanger => ({
  */
 async function disksAtStake(
   guest: GuestDetail,
-  { changes, everything }: CheckContext,
+  { changes, everything, plan }: CheckContext,
 ): Promise<readonly string[] | undefined> {
   const single = changes
     .filter((change) => change.kind === 'attach-disk' || change.kind === 'remove-disk')
     .filter(({ vmid }) => vmid === guest.vmid);
   if (single.length > 0) return single.map(({ volid }) => volid);
-  if (guest.volumes.length > 0) return volumesDeletedWithGuest(guest).map(({ volid }) => volid);
+  const deleted = volumesDeletedWithGuest(guest).filter(({ key }) => !isReattachedBy(plan, guest.vmid, key));
+  if (guest.volumes.length > 0) return deleted.map(({ volid }) => volid);
   return answerOf(await attempt(() => everything.disksOf(guest)));
 }

@@ -45,6 +45,7 @@ const MAX_AT_ONCE = 6;
 const MAX_REPEATS_AT_ONCE = 4;
 /** No answer to a person waits longer for its buttons, in real time. */
 const LONGEST_WAIT_MS = toMs(1);
+const LONGEST_WAIT_OF_REFUSAL_MS = toMs(15);
 /** It stands for the words that a person will type into the form of a button. */
 const TYPED_LATER = 'typed later into the form';
 
@@ -92,6 +93,24 @@ export class OfferChecks {
     });
     await waitBriefly(checks);
     return withoutRefusedOffers(card, (use) => refusals.get(keyOf(use)) ?? 'stands');
+  }
+
+  /**
+   * A refusal must show a way that works now, so it waits for its checks, and keeps no button that would be refused. The
+   * asides of its next step go with their buttons.
+   */
+  async screenRefusal(cluster: string, refusal: Failed, plan: MakePlan): Promise<Failed> {
+    const refused = new Set<string>();
+    const checks = refusal.offers.map(async (offer) => {
+      if (typeof (await this.#check(cluster, offer, plan)) === 'object') refused.add(keyOf(offer));
+    });
+    await within(LONGEST_WAIT_OF_REFUSAL_MS, Promise.all(checks));
+    if (refused.size === 0) return refusal;
+    const stays = (part: CardTextPart) => !(isCommandPart(part) && part.isAside && refused.has(keyOf(part)));
+    const { failure } = refusal;
+    const [why, next] = [cardTextParts(failure.why).filter(stays), cardTextParts(failure.next).filter(stays)];
+    const offers = refusal.offers.filter((offer) => !refused.has(keyOf(offer)));
+    return new Failed({ ...failure, why, next }, { cause: refusal.cause, offers });
   }
 
   /** Gives the checks under way a moment to end, and resolves whether they have. They change nothing. */

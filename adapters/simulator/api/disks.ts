@@ -126,7 +126,7 @@ export function attachUnusedDisk(call: RouteCall, guest: SimulatedGuest, key: st
   if (key !== 'rootfs') {
     const volume = call.world.volumesOn(guest.node, storage.id).find((each) => each.volid === volid);
     if (!volume) throw serverError(`volume '${volid}' does not exist`);
-    options.push(`size=${volume.size / GIB}G`);
+    if (!options.some((option) => option.startsWith('size='))) options.push(`size=${volume.size / GIB}G`);
   }
   const unusedKey = findUnusedKey(guest.config, volid);
   plugIn(guest, key, [volid, ...options.sort()].join(','));

@@ -107,6 +107,8 @@ function listContent(call: RouteCall): unknown[] {
 function volumeRow(volume: SimulatedVolume): ApiRow {
   const { volid, content, format, size, ctime, vmid } = volume;
   const row: ApiRow = { volid, content, format, size, ctime, vmid };
+  // Only storages of files say how much of a disk is written.
+  if (content === 'images' && /\.(raw|qcow2)$/.test(volid)) row.used = volume.used;
   if (content === 'backup') row.subtype = /-lxc-|backup\/ct\//.test(volid) ? 'lxc' : 'qemu';
   // A Backup Server gives no size for an unfinished backup, and Proxmox VE puts 1 in its place.
   if (lacksManifest(volume)) return { ...row, size: 1 };

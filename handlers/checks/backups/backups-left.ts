@@ -37,6 +37,7 @@ import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { readExclusions, volumesNotBackedUp } from '../../guest/backups.ts';
 import { whyDisksAreUnseen } from '../../guest/missing-disks.ts';
 import { volumesDeletedWithGuest } from '../../guest/own-disks.ts';
+import { isLeftOutVmDisk } from '../../guest/restore/kept-disks.ts';
 import { excludedPathFacts } from './excluded-paths.ts';
 
 /** Finds the backup that a deletion relies on, and says what it would not bring back. */
@@ -74,8 +75,9 @@ async function judgeSource(guest: GuestDetail, volid: string, context: CheckCont
     reader.backupGuest(guest.node, volid),
   ]);
   const source = backups.find((backup) => backup.volid === volid);
-  // The check restored-disks names the disks that the archive lists without their data.
-  const volumes = guest.volumes.filter(({ key }) => !archived.disks.some((disk) => disk.key === key && !disk.held));
+  // The check restored-disks names the disks that the archive lists without their data. A VM keeps what it leaves out.
+  const isNamed = (key: string) => archived.disks.some((disk) => disk.key === key && !disk.held);
+  const volumes = guest.volumes.filter((volume) => !isNamed(volume.key) && !isLeftOutVmDisk(guest, volume));
   if (!source) return {};
   const risks = await openAndJudge(await confirmOwner(source, guest.node, reader), { ...guest, volumes }, context);
   return { risks, observations: await excludedPathFacts(guest, [source.storage], context) };

@@ -67,6 +67,7 @@ export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeComma
     byHand: RESTORE_GUEST.byHand,
     privileges: [...RESTORE_GUEST.privileges, ...POWER_GUEST.privileges, ...PRIVILEGES_IF_REPLICATED],
     findsDestroyed: true,
+    screensRefusals: true,
     // A restore that replaces the guest is destructive, by `countsAs` in src/core/operations/guest/restore.ts.
     risk: 'disruptive',
     version: 1,

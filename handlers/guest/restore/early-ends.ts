@@ -9,6 +9,7 @@ import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { restoredGuestType } from './copy-cards.ts';
 import { restoreInPlaceResult, startOffer } from './in-place-cards.ts';
 import type { InPlaceIntent } from './intent.ts';
+import { nameKeptDisks } from './kept-disks.ts';
 
 /** An overwrite can end at any step. These cards say in what state that leaves the guest, and offer the step that fits. */
 
@@ -24,7 +25,8 @@ export function restoredButNotStartedCard(plan: Overwrite, run: RunRecord): Card
   const runs = run.guestAtEnd === 'running';
   const card = restoreInPlaceResult(plan, run, runs);
   const start = rowOf(run, 'start');
-  const cause = start?.note ? `${start.says}: ${start.note}`.split('\n') : ['The run ended before its start.'];
+  const last = run.steps.find(({ state }) => state === 'failed') ?? start;
+  const cause = last?.note ? `${last.says}: ${last.note}`.split('\n') : ['The run ended before its start.'];
   const lines = [...cause, ...(card.lines ?? [])];
   if (runs)
     return { ...card, tone: 'warning', lines: ['The guest runs, although this run did not start it.', ...lines] };
@@ -56,7 +58,11 @@ function describeEarlyEnd(plan: Overwrite, run: RunRecord, safety: string | unde
   if (guestAtEnd === 'gone') return withWayBack('The guest is gone.', 'bring it back', plan, safety);
   const hasBegun = replace !== undefined && replace.sent > 0;
   const isWhole = replace?.state === 'failed' && (guestAtEnd === 'running' || guestAtEnd === 'stopped');
-  if (guestAtEnd === 'no-disks') return withWayBack('The guest has no disks.', 'bring it back', plan, safety);
+  const { keptDisks } = plan.intent;
+  const kept = keptDisks
+    ? ` ${nameKeptDisks(keptDisks)} is still on its storage, and the next overwrite attaches it again.`
+    : '';
+  if (guestAtEnd === 'no-disks') return withWayBack(`The guest has no disks.${kept}`, 'bring it back', plan, safety);
   if (!hasBegun || isWhole) return describeUntouched(plan, run);
   if (guestAtEnd === 'locked')
     return withWayBack('The guest is locked, and may be half restored.', 'unlock it, then bring it back', plan, safety);

@@ -47,9 +47,19 @@ export type InPlaceIntent = BaseRestoreIntent &
     readonly lacksImage?: true;
     /** The storage of the safety backup; null where there are no disks to back up. */
     readonly safety?: string | null;
+    readonly keptDisks?: readonly KeptDisk[];
     /** Raw lines that the guest has now and the backup has not. */
     readonly newerLines?: readonly string[];
   };
+
+/** A VM's disk with `backup=0`, which an overwrite does not delete. */
+export type KeptDisk = {
+  readonly key: string;
+  /** Its whole setting. */
+  readonly line: string;
+  /** The backup has another drive under that key, so the disk is not attached again. */
+  readonly isKeyTaken?: true;
+};
 
 export type OldCopiesIntent = {
   /** Replication jobs that must be made anew. */

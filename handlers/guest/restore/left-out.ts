@@ -41,11 +41,16 @@ export function summarizeRawLineKeys(shown: readonly string[]): string {
 export const diskLabel = ({ key, mountpoint }: Pick<ArchivedDisk, 'key' | 'mountpoint'>): string =>
   mountpoint ? `${key} ${mountpoint}` : key;
 
-/** Disks whose data the backup does not hold: a container gets them empty, a VM not at all. */
-export function lackingDisks({ disks, setup }: ArchivedGuest): { empty: readonly string[]; missingDisk?: string } {
-  const empty = disks.filter(({ storage, held }) => storage !== undefined && !held).map(diskLabel);
+/** Disks whose data the backup does not hold: a container gets them empty, a VM not at all, unless their key is `kept`. */
+export function lackingDisks(
+  { disks, setup }: ArchivedGuest,
+  kept: readonly string[] = [],
+): { empty: readonly string[]; missingDisk?: string } {
+  const empty = disks
+    .filter(({ key, storage, held }) => storage !== undefined && !held && !kept.includes(key))
+    .map(diskLabel);
   const { missingDisk } = disksOfCopy('backup', setup);
-  return missingDisk ? { empty, missingDisk } : { empty };
+  return missingDisk && !kept.includes(missingDisk) ? { empty, missingDisk } : { empty };
 }
 
 /** Of a disk of the node that a VM's backup holds, Proxmox makes a disk like any other (qemu-server 9.2, source). */

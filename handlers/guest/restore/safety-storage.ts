@@ -5,14 +5,13 @@ import { Failed, throwRefusal } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
 import { hasTrait } from '../../../src/core/pve/storage-types.ts';
 import { hasPrivilegeOnPath } from '../../../src/core/pve/token-privileges.ts';
-import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { whyNotEncrypted } from '../../backup/destination/encryption.ts';
 import { assertMayProtect, assertRoomForBackup, listStoredBackups } from '../../backup/destination/storage.ts';
 import { readGuestBackups } from '../../backup/inventory/guest-backups.ts';
 import { buildsOnDoubtfulBackup } from '../../backup/inventory/owners.ts';
 import { takesBackups } from '../backups.ts';
+import { waysToProve } from './ways-to-prove.ts';
 
 /**
  * Chooses where the safety backup goes. That is normally where the guest's backups are. A spare storage is one that
@@ -36,6 +35,7 @@ export interface SafetyStorage {
   readonly guards: readonly PlanGuard[];
   /** The new backup would build on one that may be damaged. */
   readonly isDoubtful: boolean;
+  readonly isBackupServer: boolean;
 }
 
 const RESTORE_A_COPY = 'restore a copy: leave overwrite: out';
@@ -72,6 +72,7 @@ export async function chooseSafetyStorage(request: SafetyRequest, context: PlanC
         id: storage.id,
         guards: await assertTakesBackup(storage, request, context),
         isDoubtful: isDoubtful(storage),
+        isBackupServer: storage.type === 'pbs',
       };
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
@@ -141,13 +142,7 @@ async function mayLieOnRootDisk(storage: Storage, node: string, { everything }: 
 }
 
 function refuseUnreadSource({ guest, source }: SafetyRequest, unfit: readonly Failed[]): never {
-  const options = { vmid: String(guest.vmid), from: source.volid };
   const reasons = unfit.map((error) => error.why).join('; ');
   const why = `The backup has passed no verification or test, and a safety backup on ${source.storage} would share its chunks: if one is damaged, neither brings the guest back. No other storage can take the safety backup${reasons ? `: ${reasons}` : ''}`;
-  const next = cardText`verify the backup on the Backup Server, which needs no room. Or ${RESTORE_A_COPY}. Or test it: ${commandText('backup test', options)}`;
-  const offers = [
-    { label: 'Test backup first', command: 'backup test', options },
-    { label: 'Restore as a copy', command: `${GUEST_NOUN[guest.type]} restore`, options },
-  ];
-  return throwRefusal('conflict', { why, next, offers });
+  return throwRefusal('conflict', { why, ...waysToProve(guest, source) });
 }

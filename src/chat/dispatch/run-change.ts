@@ -76,12 +76,23 @@ export async function runChangeCommand(
     );
     if (refused) await replyNotAllowed(asked, refused, tools.parts, await findWindowStart(command, asked, tools, plan));
   }).catch(async (error: unknown) => {
-    if (!(error instanceof RefusedLast)) throw error;
+    if (!(error instanceof RefusedLast)) throw await withWorkingOffers(error, command, asked, tools.parts);
     const draft = draftRequest(command, options, error.plan, submitter, { now: clock.now(), expiresAt: clock.now() });
     const verdict = await planning.judge(draft, [], person, ask.place);
-    if (verdict.answer !== 'denied') throw error;
+    if (verdict.answer !== 'denied') throw await withWorkingOffers(error, command, asked, tools.parts);
     await refuseByPolicy(asked, verdict, tools.parts);
   });
+}
+
+async function withWorkingOffers(
+  error: unknown,
+  { screensRefusals }: ChangeCommand,
+  { ask, cluster, person }: CommandInvocation,
+  { offerChecks, planning }: ChatParts,
+): Promise<unknown> {
+  if (!screensRefusals || !(error instanceof Failed) || cluster === undefined) return error;
+  const asker = { person, place: ask.place, cluster };
+  return offerChecks.screenRefusal(cluster, error, (offered, given) => planning.plan(offered, given, asker));
 }
 
 /**

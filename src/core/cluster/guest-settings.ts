@@ -31,6 +31,8 @@ export interface StoredVolume extends Pick<Backup, 'notes' | 'owner'> {
   readonly vmid?: number;
   /** The bytes that a disk may take, or that a file does take. */
   readonly size: number;
+  /** The bytes that a disk does take. Only storages whose disks are files say that. */
+  readonly used?: number | undefined;
   /** Epoch seconds, or 0 if the time is unknown. */
   readonly at: number;
   readonly protected: boolean;

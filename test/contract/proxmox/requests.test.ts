@@ -14,6 +14,7 @@ import { addDiskStep } from '../../../src/core/operations/disk/add.ts';
 import { attachDiskStep } from '../../../src/core/operations/disk/attach.ts';
 import { growDiskStep, growNewDiskStep } from '../../../src/core/operations/disk/grow.ts';
 import { moveDiskStep } from '../../../src/core/operations/disk/move.ts';
+import { reattachDiskStep } from '../../../src/core/operations/disk/reattach.ts';
 import { removeDiskStep } from '../../../src/core/operations/disk/remove.ts';
 import { downloadTemplateStep, verifyImageStep } from '../../../src/core/operations/downloads.ts';
 import { cloneStep } from '../../../src/core/operations/guest/clone.ts';
@@ -321,6 +322,7 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
     addDiskStep(ct, { key: 'mp0', storage: 'tank', gib: 5, path: '/srv', backup: true, replicate: false }),
     addDiskStep(vm, { key: 'scsi1', storage: 'tank', gib: 5, backup: false, replicate: true }),
   ],
+  reattachDiskStep: [reattachDiskStep(vm, { key: 'scsi1', line: 'tank:vm-200-disk-1,backup=0' })],
   attachDiskStep: [
     attachDiskStep(ct, { unused: { key: 'unused0', volid: 'tank:b' }, key: 'mp0', settings: ['mp=/srv'] }),
     attachDiskStep(ct, {

@@ -47,6 +47,7 @@ export const StorageContentRow = z.object({
   vmid: maybe(num),
   ctime: maybe(num),
   size: maybe(num),
+  used: maybe(num),
   notes: maybe(text),
   protected: orElse(flag, false),
   /** The fingerprint of its key, or 1 where an old client has recorded none. */

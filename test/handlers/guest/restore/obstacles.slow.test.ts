@@ -10,6 +10,9 @@ import { agree, overwrite } from './overwrite-world.ts';
 async function withBackup(vmid: number, options: WorldOptions = {}, storage = 'backups'): Promise<World> {
   const world = await openTestWorld(options);
   world.simulator.backups.add(vmid, { storage });
+  // The safety backup of an encrypted guest would go to no other storage.
+  const kept = world.simulator.world.state.storages.get(storage)!;
+  kept.place &&= { ...kept.place, 'encryption-key': '' };
   return world;
 }
 
@@ -44,6 +47,16 @@ describe('a backup on a Backup Server that nobody has read', () => {
     await agree(world, 'backup test');
     await overwrite(world, 200);
     expect(world.simulator.backups.of(200).map(({ storage }) => storage)).toEqual(['pbs', 'pbs']);
+  });
+
+  test('names only its verification where neither a test nor a copy fits', async () => {
+    const world = await withBackup(200, { backupServer: true }, 'pbs');
+    world.simulator.world.state.storages.get('backups')!.total = 3000 * GIB;
+    for (const { id } of world.simulator.world.storagesOf('ovh4').filter(({ type }) => type === 'zfspool'))
+      world.simulator.fillStorage('ovh4', id, GIB);
+    await world.alice.says('restore 200 overwrite:yes');
+    const card = await world.alice.reads('was not restored', 'Next: verify the backup on the Backup Server');
+    expect(card).not.toMatch(/backup test|copy|\[Test/);
   });
 
   test('is restored as a copy, and then also over the VM', async () => {
