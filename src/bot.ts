@@ -1,6 +1,6 @@
 import type { BotParts } from './bot-parts.ts';
 import { type WiredBot, wireBot } from './bot-wiring.ts';
-import { connectChats } from './chat/connect.ts';
+import { assertCredentials, connectChats } from './chat/connect.ts';
 import type { ChatReceiver } from './chat/receiver.ts';
 import { registerMenus } from './chat/register-menu.ts';
 import type { Observation } from './core/alerts/news.ts';
@@ -128,6 +128,8 @@ export class Bot {
     const { config, store, clock, log, chats, factors, onBroken } = this.#parts;
     await factors.ready();
     await this.#openWebhooks();
+    // A bot that cannot start must leave the store to the release that wrote it.
+    if (await store.needsMigration()) await assertCredentials(chats);
     let leads = await this.#tryToLead();
     if (!leads) log.info({}, STANDBY_LINE);
     while (!leads) {

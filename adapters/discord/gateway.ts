@@ -1,5 +1,6 @@
 import {
   Client,
+  DiscordAPIError,
   DiscordjsErrorCodes,
   Events,
   GatewayCloseCodes,
@@ -10,6 +11,8 @@ import {
   type GatewayReadyDispatchData,
   Options,
   Partials,
+  type REST,
+  Routes,
 } from 'discord.js';
 import { RECONNECT_GRACE_MS } from '../../src/core/chat/chat.ts';
 import type { Clock } from '../../src/core/clock.ts';
@@ -163,6 +166,16 @@ export function watchMembership(
     // A server that is `unavailable` only has an outage.
     if (id === guildId && !unavailable) observe(false);
   });
+}
+
+export async function checkBotToken(rest: REST): Promise<void> {
+  try {
+    await rest.get(Routes.user('@me'));
+  } catch (error) {
+    // The login page of a proxy has that status too, but not Discord's JSON.
+    const isRefused = error instanceof DiscordAPIError && error.status === 401 && 'message' in error.rawError;
+    throw isRefused ? new Failed(badToken(NOT_CONNECTED)) : failedFromDiscordError(error, NOT_CONNECTED);
+  }
 }
 
 function isBadToken(error: unknown): boolean {

@@ -14,7 +14,7 @@ import { RecentIds } from './deduplicate.ts';
 import { createEditQueue } from './edit-queue.ts';
 import { createEditTokens } from './edit-tokens.ts';
 import { errorLogFields, failedFromDiscordError } from './errors.ts';
-import { connectGateway, createGatewayClient, watchConnection, watchMembership } from './gateway.ts';
+import { checkBotToken, connectGateway, createGatewayClient, watchConnection, watchMembership } from './gateway.ts';
 import { createDiscordHistory } from './history.ts';
 import { createIdentifyThrottler } from './identify-throttler.ts';
 import { interactionHandler } from './interactions.ts';
@@ -155,6 +155,10 @@ export function createDiscord(options: DiscordOptions): Chat {
     linkTo: (message) => `https://discord.com/channels/${guildId}/${discordChannelId(message)}/${message.message}`,
     ...createRoleLookup(api, guildId, clock),
     connectionFailure: () => refusal ?? connectionFailure?.(),
+    checkCredentials() {
+      const rest = newRest(apiUrl, botToken);
+      return checkBotToken(rest).finally(() => closeRest(rest));
+    },
     examine(ids) {
       const rest = newRest(apiUrl, botToken);
       return examineDiscordPosting(rest, guildId, ids).finally(() => closeRest(rest));

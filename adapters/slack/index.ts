@@ -97,6 +97,14 @@ export function createSlack(options: SlackOptions): SlackChat {
     get url() {
       return http?.url;
     },
+    async checkCredentials() {
+      try {
+        await api.call('auth.test', {});
+        if (!http) await appApi?.call('apps.connections.open', {});
+      } catch (error) {
+        throw new Failed(explainFailedStart(error), { cause: error });
+      }
+    },
     async start(core) {
       const identity = await api.callWithRateLimit<Identity>('auth.test', {}).catch(failToStart);
       botIdentity = identity;

@@ -21,7 +21,7 @@ import { lockStoreFile } from './sqlite.ts';
 type Row = Record<string, unknown>;
 
 /** Second factors are stored apart from the other tables, but a backup holds them with the rest. */
-const ENROLMENTS_TABLE = 'enrolments';
+export const ENROLMENTS_TABLE = 'enrolments';
 /** Who leads and who owns which cluster is true only for the running bots, so it is not backed up. */
 const SKIPPED_TABLES = ['leader', 'members', 'owners', 'schema_version', ENROLMENTS_TABLE];
 const PAGE_SIZE = 5000;

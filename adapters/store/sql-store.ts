@@ -37,6 +37,7 @@ import * as keptRecords from './kept-records.ts';
 import { createLetterStore } from './letters.ts';
 import * as messages from './messages.ts';
 import { readStoreCounts } from './metrics.ts';
+import { needsMigration } from './migrations.ts';
 import * as monitoring from './monitoring.ts';
 import * as offers from './offers.ts';
 import { RecordHistory } from './record-history.ts';
@@ -85,6 +86,10 @@ export class SqlStore implements Store {
 
   lead(onLost: (why: string) => void): Promise<boolean> {
     return this.#gate.lead(onLost);
+  }
+
+  needsMigration(): Promise<boolean> {
+    return needsMigration(this.#db);
   }
 
   join(joining: JoinOptions) {

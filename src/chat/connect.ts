@@ -36,6 +36,13 @@ export async function connectChats(parts: ConnectingParts): Promise<ReadonlySet<
   return unconnected;
 }
 
+/** Throws where {@link connectChats} would, but connects nothing. A platform that cannot be reached refuses nothing. */
+export async function assertCredentials(chats: readonly Chat[]): Promise<void> {
+  const tries = chats.map(async (chat) => chat.checkCredentials?.().catch((error: Error) => error));
+  const failures = (await within(FIRST_TRY_MS, Promise.all(tries))) ?? [];
+  if (failures[0] && failures.every(hasWrongCredentials)) throw failures[0];
+}
+
 async function tryToConnect(chat: Chat, { receiver }: ConnectingParts): Promise<Error | undefined> {
   try {
     await chat.start(receiver);

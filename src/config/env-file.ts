@@ -1,7 +1,6 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { accessSync, constants, existsSync } from 'node:fs';
 import { fail } from '../core/failure.ts';
-import { decodeText } from '../core/text/decode-text.ts';
-import { describeFileError } from '../core/text/file-problem.ts';
+import { readSmallFile } from '../core/text/read-small-file.ts';
 import { SECRET_REFERENCE, whySecretFileIsUnsafe } from './file-permissions.ts';
 import { readVariableValue } from './pasted-secrets.ts';
 
@@ -30,15 +29,28 @@ function writtenVariables(text: string): ReadonlyMap<string, string> {
  */
 export function readEnvFileOf(config: string): NodeJS.ProcessEnv {
   const file = envFileOf(config);
-  if (!existsSync(file)) return {};
+  // It may be root's while somebody else is at the terminal. The code that needs a missing variable will name it.
+  if (!existsSync(file) || isForbidden(file)) return {};
+  return Object.fromEntries(writtenVariables(readEnvText(file)));
+}
+
+/** Throws Failed, also if the file is larger than a config may be. */
+export function readEnvText(file: string): string {
+  const read = readSmallFile(file);
+  if ('text' in read) return read.text;
+  return fail('bad-input', {
+    what: 'The config was not read',
+    why: read.problem,
+    next: 'correct that file, then try again',
+  });
+}
+
+export function isForbidden(path: string): boolean {
   try {
-    return Object.fromEntries(writtenVariables(decodeText(readFileSync(file))));
+    accessSync(path, constants.R_OK);
+    return false;
   } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
-    // The file is root's and somebody else is at the terminal. The code that needs a missing variable will name it.
-    if (code === 'EACCES') return {};
-    const why = code ? describeFileError(file, error) : `${file} ${message}`;
-    return fail('bad-input', { what: 'The config was not read', why, next: 'correct that file, then try again' });
+    return (error as NodeJS.ErrnoException).code === 'EACCES';
   }
 }
 

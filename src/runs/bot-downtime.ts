@@ -51,7 +51,7 @@ export class DowntimeTracker {
   async gapBeforeStart(): Promise<MonitoringGap | undefined> {
     const until = this.#clock.now();
     const { from, cause } = await this.#gapBeginning();
-    if (from > 0) await this.#store.saveSetting('gap', JSON.stringify({ from, cause }));
+    if (from > 0) await this.#store.saveSetting('open-gap', JSON.stringify({ from, cause }));
     if (from > 0 && until - from > LONG_ABSENCE_MS)
       await this.#store.saveSetting('absence', JSON.stringify({ until, ms: until - from } satisfies BotAbsence));
     await this.#store.saveSetting('leading', 'yes');
@@ -65,7 +65,7 @@ export class DowntimeTracker {
   }
 
   async #gapBeginning(): Promise<Omit<MonitoringGap, 'until'>> {
-    const stored = await this.#store.setting('gap');
+    const stored = await this.#store.setting('open-gap');
     if (stored) return JSON.parse(stored) as Omit<MonitoringGap, 'until'>;
     const from = Number(await this.#store.setting('alive'));
     const neverSignedOff = (await this.#store.setting('leading')) === 'yes';
@@ -78,7 +78,7 @@ export class DowntimeTracker {
   }
 
   async started(): Promise<void> {
-    await this.#store.saveSetting('gap', '');
+    await this.#store.saveSetting('open-gap', '');
   }
 
   /**

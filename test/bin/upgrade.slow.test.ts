@@ -1,12 +1,16 @@
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, chmodSync, cpSync, existsSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { appendFileSync, chmodSync, cpSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { test as anyTest, describe, expect, onTestFinished } from 'vitest';
+import { readStoreFormat } from '../../adapters/store/going-back.ts';
 import { openStore } from '../../adapters/store/index.ts';
+import { STORE_FORMAT } from '../../adapters/store/migrations.ts';
 import { READY_LINES } from '../../src/cli/start.ts';
+import { versionWithBuild } from '../../src/cli/systemd/version.ts';
+import { hasHistory, LAST_OF_FORMAT_8, unpackCommit } from '../compatibility/released-commits.ts';
 import { root as repository } from '../integration/manual/pages.ts';
 import { CAN_INSTALL_SERVICE, standInForSystemd } from '../src/cli/systemd/systemd-stand-ins.ts';
 import { BUNDLED_MAIN } from '../support/bundled-main.ts';
@@ -28,6 +32,8 @@ case $1 in
   prefix) echo "$R/usr" ;;
   install)
     while [ "$1" != --prefix ]; do shift; done
+    [ ! -e "$R/disk-fills" ] || echo 'npm warn tar TAR_ENTRY_ERROR ENOSPC: no space left on device, write' >&2
+    [ ! -e "$R/lacks-files" ] || exec mkdir -p "$2/lib/node_modules/bascule"
     mkdir -p "$2/lib/node_modules" && ln -s '${repository}' "$2/lib/node_modules/bascule" ;;
 esac`;
 
@@ -37,7 +43,10 @@ case "$*" in
   'compose ps'*) echo c0ffee ;;
   'inspect --format {{.Image}}'*) echo sha256:old ;;
   'inspect --format {{.Config.Image}}'*) echo clone-bascule ;;
-  'image inspect'*) exit 1 ;;
+  'tag '*) echo "$2" > "$R/image-$3" ;;
+  'image inspect'*) [ -e "$R/image-$3" ] ;;
+  'image rm'*) rm "$R/image-$3" ;;
+  'run '*) shift 5; exec node '${BUNDLED_MAIN}' "$@" ;;
   'compose exec'*) shift 5; exec node '${BUNDLED_MAIN}' "$@" ;;
   'compose run'*) shift 5; cd data; container=docker BASCULE_COMPOSE=1 exec node '${BUNDLED_MAIN}' "$@" ;;
 esac`;
@@ -65,7 +74,9 @@ async function openClone() {
 }
 
 describe('with systemd', () => {
-  test('it asks once, and restarts the bot before it updates the nodes of both clusters; after a failure, it does neither', async () => {
+  test('it asks once, and restarts the bot before it updates the nodes of both clusters; after a failure, it does neither', {
+    timeout: 400_000,
+  }, async () => {
     const { at, read, put, type, writeConfig, switchNode, updatedNodes, slack } = await openClone();
     writeConfig(at('root/bot'));
     const installed = await type(`node '${repository}/bin/bascule.cjs' init --service`, { cwd: 'root/bot' });
@@ -73,6 +84,7 @@ describe('with systemd', () => {
     // The keys have names that init did not choose, so it leaves their originals to the admin.
     for (const key of ['key-home', 'key-lab']) rmSync(at(`root/bot/${key}`));
     put('usr/lib/node_modules/bascule/mark', 'the old version');
+    cpSync(at('clone/bin/bascule.cjs'), at('usr/lib/node_modules/bascule/bin/bascule.cjs'));
     await switchNode('ovh4', 'off');
 
     const declined = await type('bin/upgrade', { input: 'n\n' });
@@ -88,11 +100,20 @@ describe('with systemd', () => {
     expect(notInstalled.said).toContain('The bot was NOT upgraded');
     expect(read('usr/lib/node_modules/bascule/mark')).toBe('the old version');
     rmSync(at('fail-install'));
+    for (const trouble of ['disk-fills', 'lacks-files']) {
+      put(trouble, '');
+      expect((await type('bin/upgrade --yes')).said).toContain('The bot was NOT upgraded');
+      expect([read('usr/lib/node_modules/bascule/mark'), ...readdirSync(at('usr/lib'))]).toEqual([
+        'the old version',
+        'node_modules',
+      ]);
+      rmSync(at(trouble));
+    }
 
     const { botToken } = slack.world;
     slack.world.botToken = 'xoxb-revoked';
     const notStarted = await type('bin/upgrade --yes');
-    expect(notStarted.said).toMatch(/No node was touched.*go back:\n.*mv "\S+bascule-upgrade\/old"/);
+    expect(notStarted.said).toMatch(/No node was touched.*go back:\n +sudo \S+bin\/upgrade --back\n/s);
     expect([notStarted.code, updatedNodes()]).toEqual([1, []]);
     expect(read('usr/lib/bascule-upgrade/old/mark')).toBe('the old version');
     slack.world.botToken = botToken;
@@ -104,9 +125,79 @@ describe('with systemd', () => {
     expect(said).not.toMatch(/^(WARN|FAIL) .*(node program|old files)/m);
     expect(
       readdirSync(at('var/backups/bascule')).filter((name) => /^before-upgrade-20.*\.gz$/.test(name)),
-    ).toHaveLength(3);
+    ).toHaveLength(2);
     expect(readdirSync(at('usr/lib'))).toEqual(['node_modules']);
   });
+
+  test('on a disk that is too tight, it writes nothing, and says how much is needed', async () => {
+    const { put, type } = await openClone();
+    put('etc/systemd/system/bascule.service', '');
+    put('bin/df', '#!/bin/sh\necho Filesystem\necho /dev/sda1 4000 3300 700 83% /\n', 0o755);
+    const { said, calls, code } = await type('bin/upgrade --yes');
+    expect([code, calls]).toEqual([1, 'npm prefix\n']);
+    expect(said).toMatch(/The disk of \/ has 700 MB free, and the upgrade needs 1\d{3} MB there/);
+  });
+
+  test.skipIf(!hasHistory)(
+    '0.14.0 comes back by the printed lines, before and after the migration, however often they are typed',
+    async () => {
+      const { at, read, put, type, writeConfig, slack } = await openClone();
+      const release = unpackCommit(LAST_OF_FORMAT_8, [
+        'src',
+        'handlers',
+        'adapters',
+        'policies',
+        'bin',
+        'package.json',
+      ]);
+      chmodSync(release, 0o755);
+      for (const folder of ['usr/lib/node_modules', 'usr/bin']) mkdirSync(at(folder), { recursive: true });
+      onTestFinished(() => rmSync(release, { recursive: true }));
+      // Node runs no TypeScript below node_modules.
+      symlinkSync(release, at('usr/lib/node_modules/bascule'));
+      symlinkSync('../lib/node_modules/bascule/bin/bascule.cjs', at('usr/bin/bascule'));
+      put('bin/sudo', '#!/bin/sh\nexec "$@"\n', 0o755);
+      writeConfig(at('root/bot'));
+      await type('bascule init --service', { cwd: 'root/bot' });
+      const running = async () => [
+        /"basculeVersion":"([^"]*)"[^\n]*bascule is ready/.exec(read('journal'))?.[1],
+        await readStoreFormat({ file: at('var/lib/bascule/bascule.sqlite') }),
+      ];
+      const old = await running();
+      expect(old).toEqual([expect.stringMatching(/^0\.14\.0/), 8]);
+      const wayBackIn = ({ said }: { said: string }) => /go back:\n +(.*)/.exec(said)?.[1] ?? said;
+
+      const { botToken } = slack.world;
+      slack.world.botToken = 'xoxb-revoked';
+      const plainLine = wayBackIn(await type('bin/upgrade --yes'));
+      await type(plainLine);
+      slack.world.botToken = botToken;
+      await type(plainLine);
+      expect(await running()).toEqual(old);
+
+      const upgraded = await type('bin/upgrade --yes');
+      expect(await running(), upgraded.said).toEqual([versionWithBuild(), STORE_FORMAT]);
+      expect(upgraded.said).toMatch(
+        /--back --restore \S+\.gz\n.*format 8.*grants, removals of people and audit records/s,
+      );
+      const line = wayBackIn(upgraded);
+      expect(wayBackIn(await type('bin/upgrade --yes'))).toBe(line);
+      const refused = await type(plainLine);
+      expect([refused.code, refused.calls, wayBackIn(refused)]).toEqual([1, 'npm prefix\n', line]);
+
+      const { said } = await type(line);
+      expect(await running(), said).toEqual(old);
+      const files = readdirSync(at('var/lib/bascule')).filter((name) => name.includes('before_going_back'));
+      expect((await type(line)).said).not.toContain('Restored');
+      expect(await running()).toEqual(old);
+      expect(files).not.toEqual([]);
+
+      expect(wayBackIn(await type('bin/upgrade --yes'))).not.toBe(line);
+      expect((await type(line)).said).toContain('is not the last backup');
+      expect(await running()).toEqual([versionWithBuild(), STORE_FORMAT]);
+    },
+    600_000,
+  );
 
   test('a service that runs from the clone keeps its libraries if npm cannot fetch the new ones', async () => {
     const { at, read, put, type } = await openClone();
@@ -145,11 +236,17 @@ describe('with Compose', () => {
   });
 
   test('a container that does not start touches no node, and gets the way back', async () => {
-    const { put, type, updatedNodes } = await openCompose();
+    const { at, put, type, updatedNodes } = await openCompose();
     put('fail-up', '');
     const { said, code } = await type('bin/upgrade --yes');
     expect([code, updatedNodes()]).toEqual([1, []]);
-    expect(said).toContain('docker tag bascule-before-upgrade clone-bascule && docker compose up -d');
+    expect(said).toMatch(/go back:\n +sudo \S+bin\/upgrade --back\n/);
+    rmSync(at('fail-up'));
+    expect((await type('bin/upgrade --back')).calls).toMatch(/tag bascule-before-upgrade clone-bascule.*compose up/s);
+    expect(await type('bin/upgrade --back')).toMatchObject({
+      code: 0,
+      calls: expect.not.stringContaining('docker tag'),
+    });
   });
 
   test('with PostgreSQL the nodes wait for the last bot, and without an answer nothing happens', async () => {

@@ -8,6 +8,9 @@ import { TODAY } from './behaviour/recordings.ts';
 /** A copy of the source without its history has no releases. */
 export const hasHistory = spawnSync('git', ['cat-file', '-e', '9b70877'], { cwd: TODAY }).status === 0;
 
+/** This is 0.14.0, as people have it. */
+export const LAST_OF_FORMAT_8 = 'edc49cf05';
+
 export const git = (...args: string[]): string => execFileSync('git', args, { cwd: TODAY, encoding: 'utf8' });
 
 const SOURCE = ['src', 'handlers', 'adapters', 'policies'];

@@ -20,6 +20,7 @@ import { slackManifest } from '../../adapters/slack/manifest.ts';
 import { commandRegistryFor } from '../../src/cli/setup/registry.ts';
 import { versionWithBuild } from '../../src/cli/systemd/version.ts';
 import { openTwoClusters } from '../bin/two-clusters.ts';
+import { LAST_OF_FORMAT_8 as LAST_RELEASE } from '../compatibility/released-commits.ts';
 import { root as repository } from '../integration/manual/pages.ts';
 import { CAN_INSTALL_SERVICE, standInForSystemd } from '../src/cli/systemd/systemd-stand-ins.ts';
 import { ed25519 } from '../support/platforms/github-keys.ts';
@@ -66,8 +67,6 @@ const FIVE_LINES = [
   'bascule doctor',
 ];
 const WITHOUT_NPM_CI = FIVE_LINES.slice(1);
-/** Today's manual goes back with these, after `npm ci`. */
-const GOING_BACK = FIVE_LINES.slice(2);
 
 /** This checkout has already done what `npm ci` does. */
 const withOurLibraries = (lines: readonly string[]) =>
@@ -161,14 +160,12 @@ test.for(IS_FULL_RUN ? SET_UPS : SET_UPS.slice(0, 1))(
   },
 );
 
-const LAST_RELEASE = 'd247336b7';
-
 /** What bin/upgrade prints when a step begins, and how long after that it is killed. */
 const KILLS: readonly (readonly [says: string, afterMs: number])[] = [
   ['== Preparing', 3000],
   ['== Checking', 300],
-  ['== Making a backup', 1000],
   ['== Installing', 8000],
+  ['== Making a backup', 1000],
   ['== Restarting', 2500],
   ['ovh2: logging in', 0],
 ];
@@ -197,7 +194,7 @@ test.runIf(IS_FULL_RUN)(
     ]);
     const runningVersion = () => /"basculeVersion":"(.*?)"/.exec(readFileSync(at('journal'), 'utf8'))?.[1];
     const oldVersion = runningVersion();
-    expect(oldVersion).toMatch(/^0\.13\.0\+/);
+    expect(oldVersion).toMatch(/^0\.14\.0\+/);
 
     slack.clock.freeze();
     const seenBy = (as: string) => slack.messages('C000OPS', { as }).map((one) => slack.visibleText(one));
@@ -274,7 +271,7 @@ test.runIf(IS_FULL_RUN)(
       versionWithBuild(),
       ['ovh1', 'ovh2', 'ovh3', 'pve'],
     ]);
-    expect(readdirSync(at('usr/local/lib'))).toEqual(['node_modules']);
+    expect(readdirSync(at('usr/local/lib'))).toEqual(['bascule-upgrade', 'node_modules']);
     await expectRequests(...beforeUpgrade);
     expect(keysIn(103)).toContain(ed25519('oscar'));
 
@@ -287,11 +284,15 @@ test.runIf(IS_FULL_RUN)(
     await expectRequests(...afterUpgrade);
     expect(keysIn(101)).toContain(ed25519('oscar'));
 
-    await type('root/old', [...GOING_BACK.map((line) => `${line} || true`), 'bascule audit verify']);
+    const [, wayBack] = /To go back:\n +sudo (.*--restore .*)/.exec(out()) ?? [];
+    await type('root', [`${wayBack} || true`, `${wayBack} || true`, 'bascule audit verify']);
     expect(runningVersion()).toBe(oldVersion);
     const before = seenBy('U000OSCAR').length;
     asks('ssh list');
-    await expect.poll(() => seenBy('U000OSCAR').slice(before).join('\n'), patiently).toMatch(/101.*103|103.*101/s);
-    await expectRequests(...afterUpgrade);
+    await expect.poll(() => seenBy('U000OSCAR').slice(before).join('\n'), patiently).toContain('103');
+
+    await upgrade().ended;
+    expect(runningVersion()).toBe(versionWithBuild());
+    await type('root', ['bascule audit verify']);
   },
 );

@@ -3,10 +3,14 @@ import type { Tables } from '../schema.ts';
 
 /**
  * Up to 0.14.0, a bot checks the format only when it opens the store, so one may be waiting for the lead right now. It
- * would take an error of PostgreSQL for an outage, and wait on. Without the leader's row under the key 1 it gets no
- * epoch instead, so its first write fails, and it exits. Nor can it enter itself as a member that owns clusters.
+ * would take an error of PostgreSQL for an outage, and wait on for ever. So it is stopped by what it reads instead.
  */
 export async function shutOutOlderBots(db: Kysely<Tables>): Promise<void> {
+  // Without the row under the key 1, it gets no epoch, and one that has lost the lead unawares can write nothing more.
   await sql`update leader set one = 9`.execute(db);
+  // Its first act after the lock is to parse this setting. It exits with an error that quotes up to 20 characters.
+  await db.updateTable('settings').set({ name: 'open-gap' }).where('name', '=', 'gap').execute();
+  await db.insertInto('settings').values({ name: 'gap', value: 'upgrade this Bascule' }).execute();
+  // Nor can it enter itself as a member, which would own clusters without leading.
   await db.schema.alterTable('members').renameColumn('clusters_json', 'cluster_names_json').execute();
 }

@@ -1,6 +1,6 @@
 import { chmodSync, copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { envFileOf, parseEnvFile } from '../../config/env-file.ts';
+import { envFileOf, parseEnvFile, readEnvText } from '../../config/env-file.ts';
 import { fillSecrets } from '../../config/fill-secrets.ts';
 import { fail } from '../../core/failure.ts';
 import type { ConfigDraft } from './types.ts';
@@ -136,7 +136,7 @@ const copyOf = (file: string): string => `${file}.old`;
 
 function readSecretsFile(file: string): Record<string, string> {
   if (!existsSync(file)) return {};
-  return Object.fromEntries(parseEnvFile(readFileSync(file, 'utf8')));
+  return Object.fromEntries(parseEnvFile(readEnvText(file)));
 }
 
 function readUtf8(file: string): string {

@@ -1,7 +1,7 @@
-import { accessSync, constants, existsSync, readFileSync, realpathSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { isatty } from 'node:tty';
-import { envFileOf, parseEnvFile } from '../../config/env-file.ts';
+import { envFileOf, isForbidden, parseEnvFile, readEnvText } from '../../config/env-file.ts';
 import { fillSecrets } from '../../config/fill-secrets.ts';
 import { CHAT_SERVICES } from '../../core/chat/platforms.ts';
 import { fail } from '../../core/failure.ts';
@@ -119,16 +119,7 @@ function variablesOf({ environment, environmentFiles }: InstalledService): Recor
 
 function readVariables(file: string): Record<string, string> {
   if (!existsSync(file) || isForbidden(file)) return {};
-  return Object.fromEntries(parseEnvFile(readFileSync(file, 'utf8')));
-}
-
-function isForbidden(path: string): boolean {
-  try {
-    accessSync(path, constants.R_OK);
-    return false;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EACCES';
-  }
+  return Object.fromEntries(parseEnvFile(readEnvText(file)));
 }
 
 function refuseWithoutRoot(path: string): never {

@@ -97,6 +97,8 @@ export interface Chat {
   readonly platform: Platform;
   /** After a failure it is called again, unless the failure has the reason `credentials`. */
   start(receiver: ChatListener): Promise<void>;
+  /** Tries the tokens without connecting. Where `start` would fail with the reason `credentials`, so does this. */
+  checkCredentials?(): Promise<void>;
   /** Gives the platform the list of commands, where it keeps one. It throws Failed, and works without `start`. */
   registerMenu?(menu: readonly MenuEntry[], signal: AbortSignal): Promise<void>;
   /** Whether an account is deactivated, or not on the server. It throws Failed, and works without `start`. */

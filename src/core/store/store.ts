@@ -19,6 +19,8 @@ export interface Store extends IncidentStore, MonitoringStore {
    * as long as the first lives.
    */
   lead(onLost: (why: string) => void): Promise<boolean>;
+  /** Whether taking the lead would give the store a format that the release which wrote it refuses. */
+  needsMigration(): Promise<boolean>;
   /**
    * Joins the bots that share the clusters, after which `lead` chooses among those. It needs PostgreSQL. It returns
    * undefined while a process leads that has not joined, and no such process gets the lead while one that has joined

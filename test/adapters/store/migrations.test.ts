@@ -1,7 +1,7 @@
 import { sql } from 'kysely';
 import { expect, test } from 'vitest';
 import type { SqlStore } from '../../../adapters/store/index.ts';
-import { migrate } from '../../../adapters/store/migrations.ts';
+import { migrate, STORE_FORMAT, schemaVersion } from '../../../adapters/store/migrations.ts';
 import {
   actor,
   onEachEngine,
@@ -24,6 +24,28 @@ await onEachEngine((another) => {
     await expect(testDatabase.open()).rejects.toThrow(/schema version 99.*start the newer Bascule again/);
     await raw((db) => sql`update schema_version set version = ${rows[0]!.version} where one = 1`.execute(db));
     await openAgain();
+  });
+
+  test('a store of the last release keeps its format until this process leads', async () => {
+    const older = await another();
+    const db = older.raw();
+    await migrate(db, store.kind, 8);
+    const opened = await older.open();
+    try {
+      expect([await schemaVersion(db), await opened.needsMigration()]).toEqual([8, true]);
+      await opened.lead(() => undefined);
+      expect([await schemaVersion(db), await opened.needsMigration()]).toEqual([STORE_FORMAT, false]);
+    } finally {
+      await Promise.all([db.destroy(), opened.close()]);
+      older.clear();
+    }
+  });
+
+  test('a standby does not take the lead of a store that a newer Bascule has migrated meanwhile', async () => {
+    await store.close();
+    await openAgain();
+    await raw((db) => sql`update schema_version set version = 99`.execute(db));
+    await expect(store.lead(() => undefined)).rejects.toThrow('start the newer Bascule again');
   });
 
   test('a store of the first version goes on where it was: a run under way, a request that waits', async () => {

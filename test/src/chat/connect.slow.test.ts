@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { createDiscord } from '../../../adapters/discord/index.ts';
-import { connectChats } from '../../../src/chat/connect.ts';
+import { createSlack } from '../../../adapters/slack/index.ts';
+import { assertCredentials, connectChats } from '../../../src/chat/connect.ts';
 import type { Chat, ChatListener } from '../../../src/core/chat/chat.ts';
 import { Failed, failure } from '../../../src/core/failure.ts';
 import { makeLog } from '../../../src/core/log.ts';
@@ -122,4 +123,21 @@ test.each([200, 401, 403])('the page of a proxy with status %i is not taken for 
   const { reason, why } = await failureOf(chat.start(scriptedDesk()));
   expect(reason).toBeUndefined();
   expect(why).not.toMatch(/token|error in Bascule/);
+});
+
+test('before a migration, only tokens that every platform refuses stop the start', async () => {
+  const [discord, { slack }] = [await openDiscord(), await openTestWorld()];
+  const { botToken, appToken, apiUrl } = slack;
+  const log = () => undefined;
+  const onSlack = (more = {}) => createSlack({ botToken, appToken, apiUrl, root: '/pve', log, ...more });
+  const onDiscord = (token: string) =>
+    createDiscord({ botToken: token, guildId: discord.guildId, apiUrl: discord.apiUrl, log });
+  const refused = [onSlack({ botToken: 'xoxb-revoked' }), onSlack({ appToken: 'xapp-revoked' }), onDiscord('revoked')];
+  for (const chat of refused)
+    await expect(assertCredentials([chat])).rejects.toMatchObject({ failure: { reason: 'credentials' } });
+
+  await assertCredentials([onSlack(), onDiscord('revoked')]);
+  await assertCredentials([onSlack({ botToken: 'xoxb-revoked' }), onDiscord(discord.token)]);
+  slack.failNext('auth.test', { kind: 'reset', stored: false });
+  await assertCredentials([onSlack()]);
 });

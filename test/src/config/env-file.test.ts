@@ -52,3 +52,8 @@ test('a name that is in neither is asked for as before', () => {
   write('OTHER=1');
   expect(() => token()).toThrow(expect.objectContaining({ message: expect.stringContaining('PVE_TOKEN') }));
 });
+
+test('a file that is larger than a config may be is refused by its name', () => {
+  write(`PVE_TOKEN=a@pve!b=c\n${'#'.repeat(2 ** 20)}`);
+  expect(() => token()).toThrow('bascule.env is larger than the limit of 1 MiB');
+});
