@@ -1,3 +1,4 @@
+import { isCopyOfReplacedDisks } from '../../../src/core/backups/replaced-disks.ts';
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { Guest, Node, ReplicationJob, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
@@ -48,7 +49,9 @@ export async function readReplicaOn(node: string, lost: LostGuestArgs, context: 
   const shared = disksOf(guest).flatMap(({ storage }) => (isShared(reported, storage) ? storage : []));
   const storages = await everything.storages(node, shared);
   const disks = await findDisksThatNeedCopy(guest, lost.vmid, storages, (id) => everything.contents(node, id));
-  const groups = matchCopies(disks, zfs.snapshots);
+  const replaced = await everything.replacedDisks?.();
+  const ofPresentDisks = zfs.snapshots.filter(({ taken }) => !isCopyOfReplacedDisks(replaced, lost.vmid, taken));
+  const groups = matchCopies(disks, ofPresentDisks);
   const copies = groups.flatMap((group) => group.copies);
   const inSnapshots = (guest.snapshots ?? []).flatMap((snapshot) =>
     parseSnapshotVolumes(snapshot.name, snapshot.disks),

@@ -50,7 +50,11 @@ export async function readFailoverFacts(
     ...equipment,
     ha,
     jobs,
-    synced: new Map(jobStates.filter(({ lastSync }) => lastSync > 0).map(({ id, lastSync }) => [id, lastSync])),
+    synced: new Map(
+      jobStates
+        .filter((state) => state.lastSync > 0 && !state.hasReplacedDisks)
+        .map(({ id, lastSync }) => [id, lastSync]),
+    ),
     unreachable: new Set(states.filter(([, answer]) => 'failed' in answer).map(([name]) => name)),
   };
 }

@@ -8,8 +8,9 @@ import { disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
 import { readReplicationError } from '../../../src/core/pve/replication-cause.ts';
 import {
   findLongRun,
-  isRealSyncTime,
+  hasMadeReplica,
   isReplicaCurrent,
+  NOT_COPIED_SINCE_RESTORE,
   type QueuedReplicationState,
   replicationHealth,
   withReplicationQueue,
@@ -76,6 +77,7 @@ export function describeJobState(
     case 'failing':
       return { text: `${failed}${nextSync === 0 ? ', target offline' : holdUp}`, why: error, well: false };
     case 'never-synced':
+      if (state.hasReplacedDisks) return { text: `${NOT_COPIED_SINCE_RESTORE}${holdUp}`, well: false };
       return { text: holdUp ? `not copied yet${holdUp}` : 'never run, or the guest has just moved', well: false };
     case 'overdue':
       return { text: `overdue${holdUp}`, well: false };
@@ -90,7 +92,7 @@ export function whyReplicaIsStale({ job, state }: JobWithState, { clock, zone }:
   const now = toSeconds(clock.now());
   const health = replicationHealth({ ...job, ...state }, now, zone);
   if (isReplicaCurrent(health)) return undefined;
-  if (!isRealSyncTime(state.lastSync)) return `job ${job.id} has made no copy on ${job.target} yet`;
+  if (!hasMadeReplica(state)) return `job ${job.id} has made no copy on ${job.target} yet`;
   return `job ${job.id} is ${health}, and its copy on ${job.target} is ${formatAge(now - state.lastSync)} old`;
 }
 

@@ -26,7 +26,11 @@ export async function findNewJobs(
 ): Promise<readonly ReplicationJob[]> {
   const neverRun = jobs.filter((job) => {
     const state = byJob.get(job.id);
-    return state !== undefined && replicationHealth({ ...job, ...state }, now, zone) === 'never-synced';
+    return (
+      state !== undefined &&
+      !state.hasReplacedDisks &&
+      replicationHealth({ ...job, ...state }, now, zone) === 'never-synced'
+    );
   });
   if (neverRun.length === 0) return [];
   const since = Math.floor(now) - FIRST_RUN_WITHIN;

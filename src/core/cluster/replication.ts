@@ -31,4 +31,6 @@ export interface ReplicationState {
   /** Seconds. */
   readonly duration?: number;
   readonly running: boolean;
+  /** The guest was overwritten after `lastSync`, so the target has none of its present disks. */
+  readonly hasReplacedDisks?: true;
 }

@@ -37,6 +37,12 @@ const LONGEST_ROUND = 15 * MINUTE;
 
 export const isRealSyncTime = (epoch: number): boolean => epoch >= EARLIEST_REAL_TIME;
 
+/** Whether the job's target has a copy of the disks that the guest has now, however old. */
+export const hasMadeReplica = (state: Pick<ReplicationState, 'lastSync' | 'hasReplacedDisks'>): boolean =>
+  isRealSyncTime(state.lastSync) && !state.hasReplacedDisks;
+
+export const NOT_COPIED_SINCE_RESTORE = 'not copied since its restore';
+
 export const isReplicaCurrent = (health: ReplicationHealth): boolean => health === 'ok' || health === 'running';
 
 /** Takes the states of all jobs of one node. */
@@ -88,7 +94,7 @@ export function replicationHealth(row: ReplicationRow, now: number, zone: string
   if (row.removing) return 'being-removed';
   if (row.disabled) return 'disabled';
   if (row.failCount > 0) return 'failing';
-  if (!isRealSyncTime(row.lastSync)) return 'never-synced';
+  if (!hasMadeReplica(row)) return 'never-synced';
   if (now > replicationDeadline(row, zone)) return 'overdue';
   return row.running ? 'running' : 'ok';
 }

@@ -1,4 +1,5 @@
 import { saveReadResults } from '../../core/backups/read-results.ts';
+import { noteReplacedDisks } from '../../core/backups/replaced-disks.ts';
 import { resultOfUnpacking } from '../../core/backups/unpack-failures.ts';
 import type { Json } from '../../core/basics/json.ts';
 import type { ClusterWriter, ProbeAnswer, StepTrace } from '../../core/cluster/cluster.ts';
@@ -177,6 +178,7 @@ export class RunJournal {
     const planned = this.#request.plan.steps[step.n];
     const unpacking = planned && resultOfUnpacking(planned, step, this.#parts.clock.now());
     if (unpacking) await saveReadResults(this.#parts, this.#request.cluster, [unpacking]);
+    if (planned) await noteReplacedDisks(this.#parts.store, this.#request.cluster, planned, step);
     await this.#parts.store.writeStep(step, [entry]);
     this.#rows = [...this.#rows.filter((row) => row.n !== step.n), step];
     await this.#parts.side.changed(this.#request.id);

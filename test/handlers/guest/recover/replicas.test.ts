@@ -27,6 +27,22 @@ test.each([
   expect(String(refusal.next).includes('sed -i')).toBe(isOffered);
 });
 
+test.each([
+  ['before its last replication', -1, []],
+  ['after it', 1, ['scsi0']],
+])('a VM that was overwritten %s lacks these disks on its standby', async (_, later, missing) => {
+  const snapshot = zfsSnapshot('__replicate_200-0_1__', 1, { volume: 'vm-200-disk-0' });
+  const context = planContext(api(), {
+    nodes: {
+      ...nodesAllowing('guest.adopt'),
+      lostGuest: async () => ({ quorate: true, member: false, config: { scsi0: 'local-zfs:vm-200-disk-0' } }),
+      zfsSnapshots: async () => zfsOf([snapshot], 200),
+    },
+  });
+  const everything = { ...context.everything, replacedDisks: async () => ({ 200: snapshot.taken + later }) };
+  expect((await readReplicaOn('ovh1', { vmid: 200 } as never, { ...context, everything })).missing).toEqual(missing);
+});
+
 test('a disk with another guest’s number needs no replica if the node’s storage lists it', async () => {
   const world = api();
   const vm = world.guests.find(({ type }) => type === 'qemu')!;

@@ -9,6 +9,6 @@ test.each<Row>([
   ['is absent without the key', reattached, is('absent')],
   ['is absent while another volume has it', reattached, is('absent'), scsi1({ now: OTHER })],
   ['is absent while the disk is only pending', reattached, is('absent'), scsi1({ next: DISK })],
-  ['waits for its task', reattached, byTask('running'), task('qmconfig', RUNS, VM.vmid)],
+  ['waits for its task', reattached, byTask('running'), task('qmconfig', RUNS)],
   ['is unknown without the VM', reattached, is('unknown'), gone(VM.vmid)],
 ])('the probe disk-reattached %s', (_name, ...row) => expectProbeAnswer(...row));

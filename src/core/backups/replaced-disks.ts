@@ -1,0 +1,59 @@
+import { cachePerObject } from '../basics/cache-per-object.ts';
+import type { ClusterConnection } from '../cluster/cluster.ts';
+import type { PlannedStep } from '../plans/plan.ts';
+import type { StepRecord } from '../plans/request.ts';
+import { readUpid } from '../pve/upid.ts';
+import { readJsonSetting } from '../store/json-setting.ts';
+import type { Store } from '../store/store.ts';
+import { KeyedQueue } from '../waiting/keyed-queue.ts';
+
+/**
+ * An overwrite gives a guest new disks, while its replication jobs keep their last sync, and a VM's disks even keep their
+ * names. So the bot remembers when it did that, and every card and `recover` take an older copy for no replica.
+ */
+
+type Settings = Pick<Store, 'setting' | 'saveSetting'>;
+/** By vmid, when its last overwrite began, in epoch seconds by the clock of its node, which also dates a sync. */
+export type ReplacedDisks = Readonly<Record<number, number>>;
+
+/** Whether a replication of that time has copied disks that the guest no longer has. */
+export const isCopyOfReplacedDisks = (replaced: ReplacedDisks | undefined, vmid: number, syncedAt: number): boolean =>
+  syncedAt > 0 && syncedAt < (replaced?.[vmid] ?? 0);
+
+const load = async (store: Settings, cluster: string): Promise<ReplacedDisks> =>
+  (await readJsonSetting<ReplacedDisks>(store, `replaced-disks/${cluster}`)) ?? {};
+
+const queueOf = cachePerObject((_store: object) => new KeyedQueue());
+
+/** Takes note if this step has overwritten a guest. After one that failed, the replica may be all that is left. */
+export async function noteReplacedDisks(store: Settings, cluster: string, { probe }: PlannedStep, row: StepRecord) {
+  if (probe.kind !== 'guest-replaced' || row.state !== 'done') return;
+  const at = readUpid(row.upid)?.start;
+  if (at === undefined) return;
+  await queueOf(store).run(cluster, async () => {
+    const replaced = { ...(await load(store, cluster)), [probe.vmid]: at };
+    await store.saveSetting(`replaced-disks/${cluster}`, JSON.stringify(replaced));
+  });
+}
+
+/** Its readers mark the jobs whose last copy is of replaced disks. */
+export function withReplacedDisks<C extends ClusterConnection>(connection: C, store: Settings): C {
+  return {
+    ...connection,
+    reader(recallGuest) {
+      const reader = connection.reader(recallGuest);
+      const replicationState = reader.replicationState.bind(reader);
+      let loaded: Promise<ReplacedDisks> | undefined;
+      const replacedDisks = () => (loaded ??= load(store, connection.name));
+      reader.replacedDisks = replacedDisks;
+      reader.replicationState = async (node) => {
+        const states = await replicationState(node);
+        const replaced = states.length > 0 ? await replacedDisks() : undefined;
+        return states.map((state) =>
+          isCopyOfReplacedDisks(replaced, state.guest, state.lastSync) ? { ...state, hasReplacedDisks: true } : state,
+        );
+      };
+      return reader;
+    },
+  };
+}
