@@ -2,7 +2,7 @@ import type { Vocabulary } from '../../src/core/commands/vocabulary.ts';
 
 const ASKING_WORDS =
   'show list ls view display see print tell check look find search inspect describe what whats which who ' +
-  'whos when where wheres why how hows whether status state info information detail overview summary report';
+  'whos whose when where wheres why how hows whether status state info information detail overview summary report';
 const STATE_WORDS =
   'time long ready ok okay fine good well healthy health alive up working work current last latest recent recently ' +
   'lately newest many much old age exist available active enabled configured doing going happen right left went go goes';
@@ -47,6 +47,7 @@ export const SYNONYMS: Vocabulary['synonyms'] = {
   MEMORY: 'memory ram mem',
   CORES: 'core cpu vcpu processor',
   LOAD: 'load usage use utilization utilisation stat statistic metric performance busy busiest resource uptime slow top MEMORY CORES',
+  MEASURE: 'MEMORY CORES load resource io bandwidth traffic',
   UPDATE: 'update upgrade patch apt aptget distupgrade package',
   SITE: 'proxy site website domain vhost url subdomain reverseproxy',
   LOG: 'log journal journalctl syslog tail',
@@ -60,7 +61,7 @@ export const FILLERS = `a an the this that these those it its my our your me us 
   is are am was were be been being do does did has have had can could would will should shall may must there here any
   some all every each everything anything something anyone anybody someone one get got need needs want wants like lets
   let try go ahead right away real up using cluster proxmox pve bascule bot yet other another id
-  help oops sorry urgent urgently actually maybe whole entire anywhere towards says kubectl both`;
+  almost nearly same anymore ever often lot made help oops sorry urgent urgently actually maybe whole entire anywhere towards says kubectl both`;
 
 export const USUAL_NAMES = 'notes test web docs data nginx docker cloud temp gateway dashboard';
 
@@ -103,7 +104,7 @@ export const OPTION_WORDS: Vocabulary['options'] = {
   schedule: { kind: 'schedule', labels: 'every interval' },
   nameserver: { kind: 'address', labels: 'dns nameservers' },
   balloon: { kind: 'size', labels: 'ballooning' },
-  'set vlan': { kind: 'number' },
+  vlan: { kind: 'number' },
   // In a sentence, these words mostly mean cores, the start at boot, and rules.
   cpu: { kind: 'explicit' },
   startup: { kind: 'explicit' },
@@ -112,6 +113,9 @@ export const OPTION_WORDS: Vocabulary['options'] = {
   keep: { kind: 'retention' },
   replicate: { labels: 'REPLICA' },
   at: { kind: 'explicit' },
+  'top at': { kind: 'moment', labels: 'around' },
+  cdrom: { kind: 'medium' },
+  older: { kind: 'duration', labels: 'than' },
   force: { kind: 'explicit' },
   down: { kind: 'explicit' },
   strict: { kind: 'explicit' },

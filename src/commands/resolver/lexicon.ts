@@ -28,6 +28,8 @@ export interface Slot {
   readonly labels: ReadonlySet<string>;
   readonly synonyms?: ReadonlySet<string>;
   readonly isRequired: boolean;
+  /** An address names the guest that has it. */
+  readonly takesAddress?: boolean;
 }
 
 export interface LexiconEntry {
@@ -122,9 +124,10 @@ function entryOf(command: Command, vocabulary: Vocabulary): LexiconEntry {
   const sameLength = own.filter(({ needs, terms }) => needs.length === 0 && terms.length === verbFirst.length);
   const hasName = sameLength.some(({ terms }) => verbFirst.every((word, index) => terms[index]?.has(word)));
   const cues = isFiller || hasName ? own : [...own, ...readCues(verbFirst.join(' '), vocabulary)];
-  const slots = Object.entries(command.options).map(([option, definition]) =>
-    slotOf(name, option, definition, vocabulary),
-  );
+  const slots: Slot[] = Object.entries(command.options).map(([option, definition]) => ({
+    ...slotOf(name, option, definition, vocabulary),
+    takesAddress: option === 'vmid' && 'findByAddress' in command,
+  }));
   // With one cluster, no command lists this option, but all take it.
   if (!(CLUSTER_OPTION in command.options)) slots.push(ONLY_CLUSTER);
   const groups = [also, lacks];

@@ -6,7 +6,7 @@ import { ALLOWANCE_PER_WORD, COSTS } from './costs.ts';
 import type { Cue, LexiconEntry, Slot } from './lexicon.ts';
 import { losesNegation } from './negation.ts';
 import { isAmount, isPluralOfGuest, LOOKED_UP_KINDS, Placement } from './placement.ts';
-import { accepts, resultingSize, withDigits } from './values.ts';
+import { accepts, addedDuration, resultingSize, withDigits } from './values.ts';
 import {
   guestNamed,
   isAmong,
@@ -57,6 +57,9 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
   if (guest) dropRepetitionsOfGuest(placement, words, guest);
   if (guest && guestSlot?.kind === 'replication' && !chooseJob(placement, guestSlot, guest, names)) return [];
   turnChangesIntoSizes(placement, entry, words, guest);
+  const length = options['for'];
+  const addsTime = entry.slots.some(({ kind, option }) => kind === 'duration' && option.example?.includes('+'));
+  if (length && addsTime && !words.some(({ label }) => label === 'for')) options['for'] = addedDuration(length, words);
   fillDefaults(placement, entry, cue, names);
   for (const name of missingOptions({ command: entry.command, options })) options[name] = '';
   const lacksRequest = entry.slots.some(({ kind, name }) => kind === 'request' && options[name] === '');

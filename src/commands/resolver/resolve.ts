@@ -10,6 +10,7 @@ import { readWithColons } from './colons.ts';
 import { CLEAR_LEAD, COSTS, OFFER_MARGIN } from './costs.ts';
 import type { Cue, Lexicon } from './lexicon.ts';
 import { isValue, MAX_READINGS, type Reading, readByCue } from './readings.ts';
+import { dropsSubject } from './subject.ts';
 import { withTagPhrase } from './tag-phrase.ts';
 import { findTimePhrase, saysHowLong } from './time-phrase.ts';
 import {
@@ -238,6 +239,7 @@ function isPoor(reading: Reading, words: readonly Word[], { asking, entries, ver
   const next = words.filter(({ typed }) => typed !== 'file').find((_, at, all) => all[at - 1]?.names.path);
   if (next && (unused.includes(next) ? /^\w[^:]*$/ : /^[A-Z][a-z]+$/).test(next.typed)) return true;
   if (words.some(({ guest, names }, at) => (guest ?? names.node) && words[at - 1]?.lower === 'but')) return true;
+  if (dropsSubject(reading, words)) return true;
   if (command.risk === 'read') return unused.some(({ names }) => names.path);
   const passedOver = words.filter((word) => word.isFiller || unused.includes(word)).map(({ typed }) => typed);
   const asks = (word: Word) => isAmong(word, asking) || entries.some((entry) => entry.command.name === word.lower);

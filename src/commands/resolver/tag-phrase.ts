@@ -26,5 +26,17 @@ export function withTagPhrase(words: readonly TypedWord[], guests: readonly Know
         : { label: 'vmid', text: meant.map(({ vmid }) => vmid).join(',') };
     return words.toSpliced(start, typed.length, { typed: typed.join(' '), ...selection });
   }
-  return words;
+  return withTagInQuestion(words, guests);
+}
+
+/** In `which vms run windows` and `list the prod containers`, the tag narrows the list. */
+function withTagInQuestion(words: readonly TypedWord[], guests: readonly KnownGuest[]): readonly TypedWord[] {
+  const texts = words.map(({ text }) => text.toLowerCase());
+  const noun = texts.findIndex((text) => KINDS.some(([kind]) => kind.test(text)));
+  if (noun < 0 || !/^(?:which|what|list|show|how)$/.test(texts[0] ?? '') || words.some(({ label }) => label))
+    return words;
+  const places = /^(?:run|running|are)$/.test(texts[noun + 1] ?? '') ? [noun - 1, noun + 2] : [noun - 1];
+  const isTag = (text = '') => guests.some(({ tags }) => tags?.some((tag) => tag.toLowerCase() === text));
+  const at = places.find((place) => place > 0 && isTag(texts[place]));
+  return words.map((word, place) => (place === at ? { ...word, label: 'tag' } : word));
 }

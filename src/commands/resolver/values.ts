@@ -24,8 +24,20 @@ function asTime(text: string): string | undefined {
   return TIME.test(period) || readDuration(period.replace(/ ago$/, '')) !== undefined ? period : undefined;
 }
 
+/** A day or a night is too long, so the person has to choose a time. `today` only says that it is a present matter. */
+function asMoment(text: string): string | undefined {
+  if (VAGUE_TIME.test(text) || (text !== 'today' && new RegExp(`^${DAY_WORDS}$`).test(text))) return '';
+  const [, clock, day] = new RegExp(`^(${CLOCK}) (?:on )?(${DAY_WORDS}|last night|this morning)$`).exec(text) ?? [];
+  if (clock && day) return /^(?:last|this) /.test(day) ? clock : `${day} ${clock}`;
+  const isMoment = text.endsWith(' ago') || new RegExp(`${CLOCK}$`).test(text);
+  return isMoment ? asTime(text.replace(/^(?:last night|this morning) (?:at |around )?/, '')) : undefined;
+}
+
 function asDuration(text: string): string | undefined {
-  const length = text.replace(/^(?:the|another|next) (?=hour|day|week)/, '1 ').replace('half an hour', '30min');
+  const length = text
+    .replace(/^(?:the|another|next) (?=hour|day|week|month)/, '1 ')
+    .replace(/(?<=\d) (?:more|extra|additional) /, ' ')
+    .replace('half an hour', '30min');
   const isDuration = /^(?:\d|an? )/.test(length) && readDuration(length) !== undefined;
   return isDuration || meansNoEnd(text) || text === 'morning' ? length : undefined;
 }
@@ -58,14 +70,22 @@ export function evidentValue(slot: Slot, words: readonly Word[]): string | undef
   // A search may begin too early. But `today` would be the newest version, so the person has to choose one.
   if (slot.name === 'since' && /^(?:last night|overnight|this morning)$/.test(text))
     return text.endsWith('night') ? 'yesterday' : 'today';
+  if (slot.kind === 'moment') return asMoment(text);
   if (['time', 'version'].includes(slot.kind) && VAGUE_TIME.test(text)) return '';
   let value = slot.name === 'until' ? text : READERS[slot.kind]?.(text);
   if (!second) value = first.names[slot.kind === 'version' ? 'snapshot' : slot.kind] ?? value;
+  if (slot.takesAddress && !second) value ??= first.names.address;
   if (slot.kind === 'template' && first.names.template && second && words.length === 2)
     value = matching(/^[a-z]+-(?:9|[1-4]\d|\d+\.\d+)$/)(`${first.lower}-${second.lower}`);
   if (slot.kind === 'choice' && !second)
     value = slot.option.choices?.find((choice) => [first.lower, ...first.forms].includes(choice));
   return value !== undefined && accepts(slot, value) ? value : undefined;
+}
+
+/** `extend it by a week` and `another week` add to the present end, which `for:+1w` says. */
+export function addedDuration(value: string, words: readonly Word[]): string {
+  const isAdded = words.some(({ lower }) => /^(?:by|more|extra|another|additional|further)$/.test(lower));
+  return isAdded && readDuration(value) !== undefined ? `+${value}` : value;
 }
 
 /**

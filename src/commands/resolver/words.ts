@@ -152,10 +152,11 @@ const SHAPES: readonly (readonly [ValueKind, RegExp])[] = [
   ['path', /^\/./],
   ['path', WINDOWS_PATH],
   ['address', /^\d{1,3}(?:\.\d{1,3}){3}(?:\/\d+)?$/],
-  ['domain', /^(?:https?:\/\/)?(?:[\w*-]+\.)+(?!conf|txt|ya?ml|json|php|service|log)[a-z]{2,}\/?$/i],
+  ['domain', /^(?:https?:\/\/)?(?:[\w*-]+\.)+(?!conf|txt|ya?ml|json|php|service|log|iso)[a-z]{2,}\/?$/i],
   ['volume', /^(?:rootfs|(?:mp|scsi|virtio|sata|ide|unused)\d+)$/i],
   ['unit', /^(?:pve(?:proxy|daemon|statd|scheduler|-cluster|-firewall|-ha-[cl]rm)|corosync)(?:\.service)?$/],
   ['replication', /^\d{3,}-\d$/],
+  ['medium', /^[\w.:/+-]+\.iso$/i],
 ];
 
 export function valuesNamedBy(text: string, names: Names): Values {
@@ -178,7 +179,9 @@ export function valuesNamedBy(text: string, names: Names): Values {
   return values;
 }
 
-function formsOf(lower: string, { known }: Lexicon): readonly string[] {
+function formsOf(lower: string, { fillers, known }: Lexicon): readonly string[] {
+  // `has` is not the plural of `ha`.
+  if (lower.length < 4 && fillers.has(lower)) return [lower];
   const stem = lower.replace(/(?<=..)(?:ing|ed)$/, '');
   const tenses = stem === lower ? [] : [stem, `${stem}e`, stem.replace(/(.)\1$/, '$1')];
   const singulars = [
@@ -280,7 +283,7 @@ export function recogniseWords(typed: readonly TypedWord[], lexicon: Lexicon, na
     if (!last || forms.length === 0) joined.push(word);
     else {
       const pair = { typed: `${last.typed} ${word.typed}`, text: last.text + word.text, isNoGuest: true };
-      joined[joined.length - 1] = { ...recognise(pair, lexicon, names), forms };
+      joined[joined.length - 1] = { ...recognise(pair, lexicon, names), forms, mayBeName: false };
     }
   }
   return joined.length < words.length ? [joined, words] : [words];

@@ -19,6 +19,8 @@ export type ValueKind =
   | ListedKind
   | ('guest' | 'node' | 'person' | 'template' | 'version' | 'task')
   | ('path' | 'address' | 'domain' | 'volume' | 'size' | 'number' | 'duration' | 'time' | 'schedule' | 'retention')
+  /** An ISO image, and a time of day in the past. */
+  | ('medium' | 'moment')
   | ('choice' | 'switch' | 'name' | 'text')
   /** It counts only where it is written as an option, since its name means something else in a sentence. */
   | 'explicit';
