@@ -7,7 +7,8 @@ import type { Plan, PlanTarget } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
 
 /** What a preview has besides its lines. By default its facts are the observations of the plan. */
-export interface PreviewParts extends Pick<PlanPreview, 'summary' | 'dangers' | 'details' | 'expected' | 'states'> {
+export interface PreviewParts
+  extends Pick<PlanPreview, 'lead' | 'summary' | 'dangers' | 'details' | 'expected' | 'states'> {
   readonly facts?: readonly Fact[];
 }
 

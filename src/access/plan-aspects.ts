@@ -113,12 +113,13 @@ function aspectsOfGuest(
 
   const aspects = [underOwnAction];
   const isCoveredByOwnPermit = isSchedule || guest.isNew || isPlanTarget(plan, guest);
-  for (const { action, risk } of guest.actions) {
+  for (const { action, needsPermit, risk } of guest.actions) {
     const raisesRisk = isRiskAbove(risk, own.risk);
     if (action === own.action && !raisesRisk) continue;
     let context: PolicyAspect['context'] = { ...guestContext, risk };
     if (risk === 'routine') context = { ...context, ...CONFIRMED };
-    aspects.push({ guest, resource, action, context, permitted: isCoveredByOwnPermit && !raisesRisk });
+    const permitted = isCoveredByOwnPermit && !raisesRisk && (isSchedule || !needsPermit);
+    aspects.push({ guest, resource, action, context, permitted });
   }
   aspects.push(...atRaisedRisk(underOwnAction, highestRisk(own.risk, guest.actions)));
 

@@ -3,6 +3,7 @@ import type { ChangeOf } from '../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { GuestSetup } from '../../../src/core/cluster/guests.ts';
+import { setAsideLine } from '../../../src/core/operations/guest/set-aside.ts';
 import { readOriginalOfCopy } from '../../../src/core/pve/copy-notes.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { restoreAsRootLine } from '../../guest/restore/root-commands.ts';
@@ -32,11 +33,23 @@ export async function readPlannedRestores(
     if (backup === undefined) return [];
     const isCopy = kind === 'create' && readOriginalOfCopy(given['description']) !== undefined;
     const archived = await context.everything.backupGuest(node, backup);
-    const asRoot = cardText`${precaution(change, isCopy)}as root on ${node}: ${asCode(restoreAsRootLine(change, backup, isCopy))}`;
+    const recovery = context.changes.filter((other) => other.kind === 'recover').find((other) => other.vmid === vmid);
+    const asRoot = recovery
+      ? recoverAsRoot(change, backup, recovery.from)
+      : cardText`${precaution(change, isCopy)}as root on ${node}: ${asCode(restoreAsRootLine(change, backup, isCopy))}`;
     const present = kind === 'replace' ? context.configured(vmid) : undefined;
     return [{ change, archived, present, isCopy, asRoot }];
   });
   return (await Promise.all(restores)).flat();
+}
+
+/** The old config is set aside, as the bot would do it, so the restore needs no force. */
+function recoverAsRoot(change: CreationChange, backup: string, from: string): CardText {
+  const lines = [
+    setAsideLine([{ ...change, node: from }]),
+    restoreAsRootLine({ ...change, kind: 'create' }, backup, false),
+  ];
+  return cardText`wait for ${from}, or if you have seen that it is off, as root on ${change.node}: ${asCode(lines.join(' && '))}`;
 }
 
 /** By hand, nothing is backed up first and no copy is disconnected. */

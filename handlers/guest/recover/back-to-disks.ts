@@ -25,14 +25,13 @@ import { planReceiveEnd } from '../../replication/receives/receive.ts';
 import { readHaService } from '../ha-and-tags.ts';
 import { assertPoolsAnswer, assertPoolsWork, locateMissingDisks, type MissingDisks } from '../missing-disks.ts';
 import { linesToKeep, linesToMove, linesToMoveInHa } from './by-hand.ts';
+import type { RecoverIntent, RecoveryRequest } from './intent.ts';
 import {
   assertNoJobBeingRemoved,
   describeCopyAge,
   leavingOutOfSeveral,
   lostChangesDangers,
   lostSnapshotFacts,
-  type RecoverIntent,
-  type RecoveryRequest,
 } from './plan.ts';
 import { type GuestReplica, readReplicaOn } from './replicas.ts';
 

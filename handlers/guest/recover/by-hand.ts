@@ -2,7 +2,7 @@ import type { GuestLocation } from '../../../src/core/cluster/guest-lookup.ts';
 import type { HaSetup } from '../../../src/core/ha/ha.ts';
 import { haSwitchLine } from '../../../src/core/operations/ha.ts';
 import type { GuestType } from '../../../src/core/plans/plan.ts';
-import { guestConfigFolder, moveConfigLine } from '../../../src/core/pve/guest-config.ts';
+import { guestConfigFolder, moveConfigLine, notAMemberLine } from '../../../src/core/pve/guest-config.ts';
 import { GUEST_NOUN, GUEST_TOOL } from '../../../src/core/pve/type-words.ts';
 import { endReceiveLine } from '../../../src/core/pve/unfinished-receive.ts';
 import type { HaHold } from '../../replication/lost-changes/keep-steps.ts';
@@ -21,9 +21,6 @@ export interface ManualRecovery {
   /** Ids of its replication jobs that are not disabled. */
   readonly jobs: readonly string[];
 }
-
-/** This line prints the node and stops the chain if it is a member again, since its guests then run there. */
-export const notAMemberLine = (node: string): string => `! pvecm nodes | grep ' ${node}$'`;
 
 const pauseLine = (id: string): string => `pvesh set /cluster/replication/${id} --disable 1`;
 

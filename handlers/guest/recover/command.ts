@@ -11,7 +11,7 @@ import { checksOldCopies, joinOldCopies } from '../../../src/core/operations/old
 import { PRIVILEGES_IF_REPLICATED } from '../../../src/core/operations/privileges.ts';
 import type { Danger } from '../../../src/core/plans/dangers.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
-import type { RunRecord } from '../../../src/core/plans/request.ts';
+import { RUNNING_STATES, type RunRecord } from '../../../src/core/plans/request.ts';
 import { GUEST_NOUN, GUEST_WORD } from '../../../src/core/pve/type-words.ts';
 import { describeUncheckedReceive, uncheckedReceiveLines } from '../../../src/core/pve/unfinished-receive.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
@@ -19,15 +19,26 @@ import { verbatim } from '../../../src/core/text/parts.ts';
 import { sayOnce } from '../../../src/core/text/say-once.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { recoverByHand } from '../../operations/by-hand/guests.ts';
-import { ctOption, optional, seenOption, targetOption, vmOption } from '../../options/index.ts';
+import { backupOption, ctOption, optional, seenOption, targetOption, vmOption } from '../../options/index.ts';
 import { previewHolds, resultWithOldCopies } from '../../replication/lost-changes/keep-cards.ts';
 import { uncheckedMoves, withReceiveWarning } from '../../replication/receives/receive.ts';
 import { planBackToDisks } from './back-to-disks.ts';
+import type { RecoverIntent } from './intent.ts';
 import { adviceAfterGivingBack, failedStartCard, repairLines, unlockAdvice } from './not-started.ts';
-import { planRecovery, type RecoverIntent } from './plan.ts';
+import { planRecovery } from './plan.ts';
+import { BACKUP_AGE } from './plan-restore.ts';
+import {
+  describeChoice,
+  failedRestoreCard,
+  isFromBackup,
+  previewOfSeveral,
+  restoreDetails,
+  restoredLines,
+  whereaboutsLines,
+} from './restore-cards.ts';
 
 /**
- * `ct recover` and `vm recover` differ in names only. plan.ts starts a guest from its replica while its node is off, and
+ * `ct recover` and `vm recover` differ in names only. plan.ts starts a guest elsewhere while its node is off, and
  * back-to-disks.ts one whose node is up but lacks its disks.
  */
 
@@ -35,6 +46,7 @@ type RecoverOptions = {
   readonly vmid: CommandOption<string>;
   readonly seen: CommandOption<string | undefined>;
   readonly target: CommandOption<string | undefined>;
+  readonly from: CommandOption<string | undefined>;
 };
 
 const NO_PROOF = 'A failed ping is no proof';
@@ -50,6 +62,10 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
       vmid,
       seen: optional(seenOption, `How you saw that its node is off, unless HA has fenced it. ${NO_PROOF}`),
       target: optional({ ...targetOption, summary: 'Node to start it on; default: the one with the newest copy' }),
+      from: optional(
+        { ...backupOption, isForOneGuest: (value) => value.includes(':backup/') },
+        'Restore this backup; default: the newest good one, if it has no replica',
+      ),
     },
     positional: ['vmid'],
     action: `${noun}.recover`,
@@ -68,11 +84,19 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
       return (await planBackToDisks(guest, wanted, context)) ?? planRecovery(guest, wanted, context);
     },
     preview,
+    previewOfSeveral,
     result: (plan, run) => withReceiveWarning(result(type, plan, run), [{ plan }]),
     resultOfSeveral: (done) => withReceiveWarning(resultOfSeveral(done), done),
-    failedResult: failedStartCard,
-    progress: adviceAfterGivingBack,
+    failedResult: (plan, run) => (isFromBackup(plan) ? failedRestoreCard : failedStartCard)(plan, run),
+    progress: afterEarlyEnd,
   });
+}
+
+function afterEarlyEnd(plan: Plan<RecoverIntent>, run: RunRecord) {
+  if (RUNNING_STATES.includes(run.state)) return undefined;
+  if (isFromBackup(plan) && failedRestoreCard(plan, run)) return undefined;
+  const lines = whereaboutsLines(plan, run);
+  return lines.length > 0 ? { lines } : adviceAfterGivingBack(plan, run);
 }
 
 function preview(plan: Plan<RecoverIntent>): PlanPreview {
@@ -101,20 +125,29 @@ function preview(plan: Plan<RecoverIntent>): PlanPreview {
     dangers.push({ code: 'caution', says: `${describeUncheckedReceive(to)} The result has the line that ends it.` });
   const ofHa = previewHolds(holds);
   const age = plan.observations.find(({ label }) => label === `Disks on ${to}`);
+  const whyOff = noDisksOn ? undefined : cardText`Why ${from} is off: ${verbatim(proof)}`;
+  const ofRestore = isFromBackup(plan) ? restoreDetails(plan) : [];
   const card = previewCard(plan, [...lines, ...ofHa.lines], {
-    summary: noDisksOn ? undefined : cardText`Why ${from} is off: ${verbatim(proof)}`,
+    summary: whyOff,
+    lead: describeChoice([plan]),
     dangers: [...dangers, ...ofHa.dangers],
-    facts: plan.observations.filter((fact) => fact !== age && fact.value !== proof),
-    details: jobs.length > 0 ? [paused, ...unchecked] : unchecked,
+    facts: plan.observations.filter((fact) => fact !== age && fact.value !== proof && fact.label !== BACKUP_AGE),
+    details: [...ofRestore, ...(jobs.length > 0 ? [paused] : []), ...unchecked],
   });
   return { ...card, row: age && `${plan.target.id} ${plan.target.name} on ${to}: ${age.value}` };
 }
 
-function resultLines({ intent: { replication: jobs }, observations, risks }: Plan<RecoverIntent>): CardText[] {
+function resultLines(plan: Plan<RecoverIntent>): CardText[] {
+  const {
+    intent: { replication: jobs },
+    observations,
+    risks,
+  } = plan;
   const lines: CardText[] = risks
     .filter(({ code }) => code === 'older-copy' || code === 'may-not-boot')
     .map(({ says }) => says);
   if (jobs.length > 0) lines.push('Replication stays disabled.');
+  if (isFromBackup(plan)) lines.push(...restoredLines(plan));
   return [...lines, ...observations.filter(({ isInResult }) => isInResult).map(({ value }) => `${value}.`)];
 }
 
@@ -127,7 +160,7 @@ function resultOfSeveral(done: readonly { readonly plan: Plan<RecoverIntent>; re
     ...locked.flatMap((plan) => [unlockAdvice(plan), ...repairLines(plan)]),
   ];
   const run = joinOldCopies(done.filter(({ plan }) => checksOldCopies(plan)).map((one) => one.run));
-  const jobs = done.flatMap(({ plan }) => plan.intent.replication);
+  const jobs = done.flatMap(({ plan }) => (isFromBackup(plan) ? [] : plan.intent.replication));
   const holds = done.flatMap(({ plan }) => plan.intent.holds ?? []);
   if (!run) return { title: '', tone: 'good', lines };
   return resultWithOldCopies('', run, { lines, jobs, holds, hasTriedAll: true });
@@ -142,6 +175,7 @@ function result(type: GuestType, plan: Plan<RecoverIntent>, run: RunRecord): Car
     checksOldCopies(plan)
       ? resultWithOldCopies(title, run, { lines, jobs, holds, hasTriedAll: true, next })
       : resultCard(title, run, next ? [...lines, next] : lines);
+  if (plan.intent.lacks) return { ...cardWith(`NOT started: ${label} is restored on ${to}`), tone: 'warning' };
   if (lock === null) return cardWith(`${label} runs on ${to}`);
   return { ...cardWith(`NOT started yet: ${label} belongs to ${to} now`, unlockAdvice(plan)), tone: 'warning' };
 }

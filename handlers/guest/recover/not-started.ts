@@ -9,7 +9,7 @@ import { uncheckedReceiveLines } from '../../../src/core/pve/unfinished-receive.
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { quoted } from '../../../src/core/text/parts.ts';
 import { uncheckedMoves } from '../../replication/receives/receive.ts';
-import type { RecoverIntent } from './plan.ts';
+import type { RecoverIntent } from './intent.ts';
 import { EMPTY_DRIVE } from './start-obstacles.ts';
 
 /** These words lead to a running guest when `recover` has not started it. */

@@ -1,13 +1,14 @@
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
+import { asLeftOut } from '../../../src/core/changes/joint-text.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { Guest, Node, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
-import { Failed, fail, refusingAs, throwRefusal } from '../../../src/core/failure.ts';
+import { Failed, failure, refusingAs, throwRefusal } from '../../../src/core/failure.ts';
 import { startStep } from '../../../src/core/operations/guest/power.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../../../src/core/operations/node-verb.ts';
 import { thenCheckOldCopies } from '../../../src/core/operations/old-copies.ts';
 import { switchReplicationStep } from '../../../src/core/operations/replication.ts';
-import type { NodeCall, PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
+import { isNodeCall, type NodeCall, type PlanDanger, type PlannedStep } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatAge, formatClockTime, listAtMost } from '../../../src/core/text/format.ts';
@@ -15,44 +16,25 @@ import { nodeCall } from '../../../src/core/verbs/call.ts';
 import { askOnce, involve } from '../../../src/core/waiting/bystanders.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
-import { type HaHold, pauseStep } from '../../replication/lost-changes/keep-steps.ts';
+import { pauseStep } from '../../replication/lost-changes/keep-steps.ts';
 import { planReceiveEnd } from '../../replication/receives/receive.ts';
 import { setupOfLostGuest } from './guest-config.ts';
+import type { RecoverIntent, RecoveryRequest } from './intent.ts';
 import {
-  type NodeSeenOff,
-  requireNodeUnreachable,
-  requireNotManagedByHa,
-  requireProofNodeIsOff,
-  requireQuorum,
-} from './proof.ts';
-import { chooseCopy, type GuestReplica } from './replicas.ts';
-import { planAroundObstacles, type StartObstacles } from './start-obstacles.ts';
+  type ChosenRestore,
+  chooseRestore,
+  newerBackupThanReplica,
+  planRestore,
+  type RecoveryFrame,
+} from './plan-restore.ts';
+import { requireNodeUnreachable, requireNotManagedByHa, requireProofNodeIsOff, requireQuorum } from './proof.ts';
+import { chooseCopy, type GuestReplica, type NoCopy, possibleTargets } from './replicas.ts';
+import { planAroundObstacles } from './start-obstacles.ts';
 
-/** `recover` disables a guest's replication, to keep the failed node's newer data, and starts it from its replica. */
-
-export interface RecoveryRequest {
-  readonly vmid: string;
-  readonly seen?: string;
-  readonly target?: string;
-}
-
-export type RecoverIntent = NodeSeenOff & {
-  readonly to: string;
-  /** The guest is on this node, which lacks its disks. `from` then names the nodes that may have newer data. */
-  readonly noDisksOn?: string;
-  /** The line of the card that says why the old node is surely off. */
-  readonly proof: string;
-  /** When its disks were replicated there, in epoch seconds. It is null when they are on shared storage. */
-  readonly copy: number | null;
-  /** The ids of its replication jobs, all of which are disabled afterwards. */
-  readonly replication: readonly string[];
-  /** The settings of HA that would take the guest to its newer data. It is missing if there are none. */
-  readonly holds?: readonly HaHold[];
-  /** The lock that the guest had when its node failed. A locked guest is not started. */
-  readonly lock: string | null;
-  /** With these, a guest whose start fails stays on its new node, since only there can its settings be changed. */
-  readonly obstacles?: StartObstacles;
-};
+/**
+ * `recover` takes the best source for a guest: shared disks, a replica, or else a backup (plan-restore.ts). It disables the
+ * guest's replication, to keep the failed node's newer data.
+ */
 
 export async function planRecovery(
   guest: Guest,
@@ -78,26 +60,111 @@ async function planFromBestSource(
   nodes: readonly Node[],
   context: PlanContext<RecoverIntent>,
 ): Promise<PlanBody<RecoverIntent>> {
-  const { node: from, vmid } = guest;
-  const label = guestLabel(guest);
   const notInHa = await leavingOutOfSeveral(context, () => requireNotManagedByHa(guest, context));
-  const jobs = (await context.everything.replicationJobs()).filter((job) => job.guest === vmid);
-  const { copy, newer, lock } = await leavingOutOfSeveral(context, async () => {
-    assertNoJobBeingRemoved(jobs, from);
-    const chosen = await chooseCopy(guest, wanted.target, jobs, nodes, context);
-    return { ...chosen, lock: requireHarmlessLock(chosen.copy, guest) };
-  });
-  const to = copy.node;
+  const jobs = (await context.everything.replicationJobs()).filter((job) => job.guest === guest.vmid);
+  const source = await leavingOutOfSeveral(context, () => chooseSource(guest, wanted, jobs, nodes, context));
+  const to = 'copy' in source ? source.copy.node : source.place.node;
   involve([to]);
   const { since, ...proven } = await requireProofNodeIsOff(guest, wanted.seen, context);
-  const whileOff = { node: from, since };
+  const pauses = jobs.filter(({ disabled }) => !disabled).map((job) => pauseUnlessGivenUp(job, guest, to));
+  const frame = { jobs, pauses, proven, whileOff: { node: guest.node, since } };
+  const plan = await ('copy' in source
+    ? planFromCopy(guest, source, frame, context)
+    : planFromBackup(guest, source, frame, context));
+  return { ...plan, guards: [notInHa, ...(plan.guards ?? [])] };
+}
+
+interface ChosenCopy {
+  readonly copy: GuestReplica;
+  readonly newer: readonly PlanDanger[];
+  readonly lock: string | null;
+}
+
+async function chooseSource(
+  guest: Guest,
+  wanted: RecoveryRequest,
+  jobs: readonly ReplicationJob[],
+  nodes: readonly Node[],
+  context: PlanContext<RecoverIntent>,
+): Promise<ChosenCopy | ChosenRestore> {
+  const { asker, previous } = context;
+  assertNoJobBeingRemoved(jobs, guest.node);
+  const targets = possibleTargets(guest, wanted.target, nodes).filter((node) => context.nodes.has(node));
+  if (wanted.from !== undefined && targets.length > 0 && !asker.schedule) {
+    const restore = await chooseRestore(guest, wanted, targets, context);
+    const says = 'Its replica, which may be newer than this backup, is not used.';
+    return jobs.length > 0 ? { ...restore, risks: [...restore.risks, { code: 'newer-copy', says }] } : restore;
+  }
+  const found = await chooseCopy(guest, wanted.target, jobs, nodes, context);
+  if ('copy' in found) return { ...found, lock: requireHarmlessLock(found.copy, guest) };
+  // Only a person decides to go back to a backup, and no approval of a replica covers that.
+  if (asker.schedule || (previous && previous.intent.backup === undefined)) throwRefusal('conflict', found.refusal);
+  try {
+    const restore = await chooseRestore(guest, wanted, targets, context);
+    return { ...restore, risks: [...restore.risks, ...found.newer] };
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    throw withoutAnySource(guest, found, error, context);
+  }
+}
+
+/** Gives both reasons. Among several guests, whatever keeps one from its backup leaves only that one out. */
+function withoutAnySource(
+  { node }: Guest,
+  { hasOtherWay, isReplicated, refusal }: NoCopy,
+  error: Failed,
+  { joint }: PlanContext,
+): Failed {
+  const { kind, needs, next, otherwise } = error.failure;
+  // Where nothing is replicated, the line of each guest need not list what each node lacks.
+  const ofCopies = isReplicated || hasOtherWay || !joint ? refusal.why : 'It has no replica';
+  const toWait = {
+    next: cardText`bring ${node} back, or look for a backup: ${asCode('{root}backup list')}`,
+    needs: [node],
+    otherwise: cardText`You can look for a backup: ${asCode('{root}backup list')}`,
+  };
+  const ofRestore = kind === 'not-found' ? toWait : { next, needs, otherwise };
+  const text = {
+    ...refusal,
+    ...(!hasOtherWay && ofRestore),
+    why: cardText`${error.failure.why}. ${ofCopies}`,
+  };
+  return new Failed(failure(kind === 'unavailable' && !joint ? kind : 'conflict', text), { cause: error });
+}
+
+async function planFromBackup(
+  guest: Guest,
+  chosen: ChosenRestore,
+  frame: RecoveryFrame,
+  context: PlanContext<RecoverIntent>,
+) {
+  const plan = await planRestore(guest, chosen, frame, context);
+  try {
+    for (const step of plan.steps) if (isNodeCall(step.call)) await rehearseTakeOver(step, guest.node, context);
+  } catch (error) {
+    // A conflict is a sign of life, which holds for all guests.
+    throw context.joint && error instanceof Failed && error.failure.kind !== 'conflict' ? asLeftOut(error) : error;
+  }
+  return plan;
+}
+
+async function planFromCopy(
+  guest: Guest,
+  { copy, lock, newer }: ChosenCopy,
+  { jobs, pauses, proven, whileOff }: RecoveryFrame,
+  context: PlanContext<RecoverIntent>,
+): Promise<PlanBody<RecoverIntent>> {
+  const { node: from, vmid } = guest;
+  const label = guestLabel(guest);
+  const to = copy.node;
+  const ofBackups = awaitLater(newerBackupThanReplica(guest, copy, context));
   const takeOver = takeOverStep(guest, to, context);
   await rehearseTakeOver(takeOver, from, context);
   const { obstacles, ...around } = await planAroundObstacles(guest, copy, context);
   const kept = jobs.length > 0 ? ` Its replication stays disabled, which keeps its newer data on ${from}.` : '';
   const stays = obstacles && { sparesRest: `${label} stays on ${to}, also when ${from} returns.${kept}` };
   const replication = jobs.map(({ id }) => id).sort();
-  const steps = jobs.filter(({ disabled }) => !disabled).map((job) => pauseUnlessGivenUp(job, guest, to));
+  const steps = [...pauses];
   const endReceive = copy.taken === undefined ? [] : await planReceiveEnd(guest, to, context);
   steps.push(...[...endReceive, takeOver, ...around.steps].map((step) => ({ ...step, whileOff })));
   if (lock === null) steps.push({ ...startStep({ ...guest, node: to }), whileOff, ...stays });
@@ -111,11 +178,12 @@ async function planFromBestSource(
         startOrder: await readStartOrder(guest, context),
       },
     }),
-    guards: [notInHa, `copy:${to}`],
+    guards: [`copy:${to}`],
     observations: [
       { label: `Why ${from} is off`, value: proven.proof, stands: 'in-summary' },
       { label: `Disks on ${to}`, value: describeCopyAge(copy, context) },
       ...lostSnapshotFacts(copy),
+      ...(await ofBackups),
     ],
     risks: [...lostChangesDangers(copy, from, context), ...newer, ...around.dangers],
     steps: thenCheckOldCopies(steps, jobs.length > 0 ? [from] : [], [vmid]),
@@ -134,9 +202,7 @@ export async function leavingOutOfSeveral<T>({ joint }: PlanContext, check: () =
     return await check();
   } catch (error) {
     if (!joint || !(error instanceof Failed)) throw error;
-    const { kind, needless, what, why, next, otherwise = cardText`Next: ${next}` } = error.failure;
-    if (kind !== 'conflict' || needless) throw error;
-    return fail(kind, { what, why: cardText`${why}. ${otherwise}`, next: '', sparesOthers: true }, error);
+    throw error.failure.kind !== 'conflict' || error.failure.needless ? error : asLeftOut(error);
   }
 }
 

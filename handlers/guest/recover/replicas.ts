@@ -2,7 +2,7 @@ import { isCopyOfReplacedDisks } from '../../../src/core/backups/replaced-disks.
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { Guest, Node, ReplicationJob, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { Failed, throwRefusal } from '../../../src/core/failure.ts';
+import { Failed, type FailureText, throwRefusal } from '../../../src/core/failure.ts';
 import type { LostGuest, LostGuestArgs, ZfsSnapshot } from '../../../src/core/node-program/nodes.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { systemDiskOf } from '../../../src/core/pve/copied-disks.ts';
@@ -20,6 +20,7 @@ import { freeMemoryOf } from '../placement/hardware.ts';
 import { obstacleKind } from '../placement/verdict.ts';
 import { linesToStart, lineToSetDisksAside } from './by-hand.ts';
 import { checkCanBeRecoveredOn, memoryOfLostGuest, setupOfLostGuest } from './guest-config.ts';
+import type { Claim } from './restore-place.ts';
 
 /** This file reads what other nodes have of a guest whose node is off, and chooses the copy to start from. */
 
@@ -129,6 +130,29 @@ function disksOf(guest: LostGuest) {
   });
 }
 
+/** No node that could be read has all disks of the guest. */
+export interface NoCopy {
+  /** Why not, and what a person can do. */
+  readonly refusal: FailureText;
+  /** The advice of the refusal leads to data that may be newer than any backup. */
+  readonly hasOtherWay: boolean;
+  readonly isReplicated: boolean;
+  /** The dangers of passing over such data. */
+  readonly newer: readonly PlanDanger[];
+}
+
+/** Lists the nodes that are up, or only the one that was named. */
+export function possibleTargets({ node: from }: Guest, wanted: string | undefined, nodes: readonly Node[]): string[] {
+  if (wanted === undefined) return nodes.filter((node) => node.online).map(({ name }) => name);
+  const named = requireNode(nodes, wanted, 'target');
+  requireNodeOnline(
+    named,
+    nodes.filter(({ name }) => name !== from),
+    'target',
+  );
+  return [named.name];
+}
+
 /** Returns the copy to start from, and the risk that another one is newer. */
 export async function chooseCopy(
   guest: Guest,
@@ -136,15 +160,12 @@ export async function chooseCopy(
   jobs: readonly ReplicationJob[],
   nodes: readonly Node[],
   context: PlanContext<{ readonly to: string }>,
-): Promise<{ readonly copy: GuestReplica; readonly newer: readonly PlanDanger[] }> {
+): Promise<{ readonly copy: GuestReplica; readonly newer: readonly PlanDanger[] } | NoCopy> {
   const { node: from } = guest;
-  const named = wanted === undefined ? undefined : requireNode(nodes, wanted, 'target');
-  const others = nodes.filter(({ name }) => name !== from);
-  if (named) requireNodeOnline(named, others, 'target');
+  const targets = possibleTargets(guest, wanted, nodes);
   const up = nodes.filter((node) => node.online).map(({ name }) => name);
   const replicas = jobs.map(({ target }) => target).filter((name) => up.includes(name));
-  const usual = replicas.length > 0 ? replicas : up;
-  const candidates = named ? [named.name] : [...new Set(usual)].sort();
+  const candidates = [...new Set(wanted === undefined && replicas.length > 0 ? replicas : targets)].sort();
   if (!candidates.some((name) => context.nodes.has(name))) refuseWithoutSsh(guest, jobs, candidates);
   // A node that people have approved is waited for, however slow it is.
   if (context.previous) involve([context.previous.intent.to]);
@@ -153,31 +174,63 @@ export async function chooseCopy(
   const complete = possible.filter(({ missing }) => missing.length === 0);
   const best = await chooseBestReplica(guest, complete, copies, context);
   if (best) return { copy: best, newer: newerCopyDangers(best, copies, jobs, from) };
-  const lacks = possible.map(({ node, missing }) => `${node} lacks ${missing.join(', ')}`);
+  const lacking = describeNoCopy(guest, possible, context);
+  // A replica on another node is not passed over for a backup because somebody has named this one.
+  if (copies.some(({ missing }) => missing.length === 0)) throwRefusal('conflict', lacking.refusal);
+  const unread = jobs
+    .map(({ target }) => target)
+    .filter((name) => name !== from && !copies.some(({ node }) => node === name));
+  const says = [...new Set(unread)].map((name) => `${name} may have a newer copy: it cannot be checked now.`);
+  if (lacking.hasOtherWay) says.push(lacking.newerData);
+  return {
+    ...lacking,
+    isReplicated: jobs.length > 0,
+    newer: says.length > 0 ? [{ code: 'newer-copy', says: says.join(' ') }] : [],
+  };
+}
+
+function describeNoCopy(guest: Guest, possible: readonly GuestReplica[], context: PlanContext) {
+  const { node: from } = guest;
   const zfsCopy = diskCopyStatusOf(copiedDisks(guest, context.copies), toSeconds(context.clock.now()));
-  if (zfsCopy)
-    return throwRefusal('conflict', {
+  if (zfsCopy) {
+    const refusal: FailureText = {
+      what: '',
       why: `The bot starts only replicas of Proxmox, and this guest has none. By zfs send: ${zfsCopy.says}`,
       next: cardText`bring ${from} back; if that is impossible, ${asCode('{root}recovery plan')} says what to type`,
       needs: [from],
       otherwise: cardText`${asCode('{root}recovery plan')} says what to type.`,
-    });
+    };
+    return {
+      refusal,
+      hasOtherWay: true,
+      newerData: 'Its copy by zfs send may be newer. The recovery plan says how to start that.',
+    };
+  }
+  const lacks = possible.map(({ node, missing }) => `${node} lacks ${missing.join(', ')}`);
   const why = `No other node has a copy of all its disks: ${lacks.join('; ')}`;
   const partial = possible.toSorted((a, b) => a.missing.length - b.missing.length).find(mayLackOnlyData);
   if (partial) {
     const keys = partial.missing.join(' and ');
     const line = asCode(lineToSetDisksAside(guest, partial.missing));
-    return throwRefusal('conflict', {
+    const refusal: FailureText = {
+      what: '',
       why: `${why}. That data stays on ${from}, where the next replication may delete it`,
       next: cardText`if the guest can run without ${keys}, recover it again after typing this on ${partial.node}: ${line}. Otherwise look for a backup that has this data: ${asCode('{root}backup list')}`,
-    });
+    };
+    return {
+      refusal,
+      hasOtherWay: true,
+      newerData: `${partial.node} may have newer data of its disks, apart from ${keys}.`,
+    };
   }
-  return throwRefusal('conflict', {
+  const refusal: FailureText = {
+    what: '',
     why,
     next: cardText`bring ${from} back; if that is impossible, restore its last backup: ${asCode('{root}backup list')}`,
     needs: [from],
     otherwise: cardText`You can restore its last backup: ${asCode('{root}backup list')}`,
-  });
+  };
+  return { refusal, hasOtherWay: false, newerData: '' };
 }
 
 /** Only a person knows whether a guest may run without a disk, such as one that was added since the last replication. */
@@ -217,9 +270,8 @@ async function chooseBestReplica(
   const countLasting = (node: string) => obstaclesOn(node).filter((one) => obstacleKind(one) !== 'medium').length;
   const approved = context.previous?.intent.to;
   const bytes = memoryOfLostGuest(guest, first.guest);
-  const choose = async (earlier: readonly { readonly copy: GuestReplica; readonly bytes: number }[]) => {
-    const needed = (node: string) =>
-      earlier.reduce((sum, one) => sum + (one.copy.node === node ? one.bytes : 0), bytes);
+  const choose = async (earlier: readonly Claim[]) => {
+    const needed = (node: string) => earlier.reduce((sum, one) => sum + (one.node === node ? one.memory : 0), bytes);
     const isFull = (node: string) => all.some((one) => one.name === node && needed(node) > freeMemoryOf(one));
     const [copy = first] = candidates.toSorted(
       (a, b) =>
@@ -232,9 +284,10 @@ async function chooseBestReplica(
         Number(isFull(a.node)) - Number(isFull(b.node)) ||
         harmOn(a.node) - harmOn(b.node),
     );
-    return { copy, bytes };
+    return { node: copy.node, memory: bytes, disks: [] };
   };
-  const { copy: best } = await (context.joint?.inTurn(choose) ?? choose([]));
+  const claim = await (context.joint?.inTurn<Claim>(choose) ?? choose([]));
+  const best = candidates.find(({ node }) => node === claim.node) ?? first;
   const { taken } = best;
   const hasSameData = (node: string) =>
     taken === undefined ||

@@ -72,7 +72,7 @@ export async function planAroundObstacles(guest: Guest, { node, guest: lost }: G
 const keysOf = (settings: readonly { readonly key: string }[]) => [...new Set(settings.map(({ key }) => key))].sort();
 
 /** It has no undo, since Proxmox inserts only an image that the node has. */
-const emptyDriveStep = (guest: Guest, key: string, volid: string): PlannedStep => ({
+export const emptyDriveStep = (guest: Guest, key: string, volid: string): PlannedStep => ({
   name: `empty-${key}`,
   says: `Emptying the CD drive ${key} of ${guestLabel(guest)}`,
   ...setConfigKey(guest, key, EMPTY_DRIVE),

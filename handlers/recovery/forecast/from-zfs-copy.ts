@@ -1,5 +1,6 @@
 import { toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
+import { notAMemberLine } from '../../../src/core/pve/guest-config.ts';
 import {
   type CopiedDisk,
   copiedDisks,
@@ -11,7 +12,7 @@ import { formatDateAndTime } from '../../../src/core/text/format.ts';
 import { quoteForShell } from '../../../src/core/text/shell-word.ts';
 import { arrivingRestarted } from '../../guest/placement/arrival.ts';
 import { checkCanRunOn } from '../../guest/placement/can-run.ts';
-import { linesToMoveInHa, linesToStart, notAMemberLine } from '../../guest/recover/by-hand.ts';
+import { linesToMoveInHa, linesToStart } from '../../guest/recover/by-hand.ts';
 import type { FailoverFacts } from '../../ha/survival/ha-forecast.ts';
 import type { RecoveryGuest, RecoveryState } from './cluster-state.ts';
 import { linesToKeepOldDisks } from './old-disks.ts';

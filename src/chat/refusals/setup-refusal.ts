@@ -7,8 +7,10 @@ import type { ByHandGuest } from '../../core/commands/by-hand.ts';
 import { Failed, unlessFailed } from '../../core/failure.ts';
 import type { Person } from '../../core/people/person.ts';
 import { initStepsFor, type SetupObstacle } from '../../core/site/init-steps.ts';
+import { cardText } from '../../core/text/card-text.ts';
 import { setupRefusalCard } from '../../messages/fit-card.ts';
 import type { ChatParts } from '../dependencies.ts';
+import { describeRestoreByHand } from './restore-by-hand.ts';
 
 /** A command that the bot was not set up for is refused before any form, policy or plan. */
 
@@ -36,14 +38,33 @@ export async function obstacleToCommand(asked: Asked, { planning, setups }: Part
 export async function refusalForSetup(asked: Asked, obstacle: SetupObstacle, parts: Parts): Promise<Card> {
   const { cluster, parsed } = asked;
   const guest = await findNamedGuest(asked, parts);
-  const byHand = await parts.setups.byHand(cluster, parsed, guest);
+  const restore = await findRestoreByHand(asked, obstacle, parts);
+  const byHand = restore?.isForAll ? undefined : await parts.setups.byHand(cluster, parsed, guest);
   const nodes = [guest?.node, parsed.options['node'], parsed.options['target']].flatMap((node) => node ?? []);
   const card = setupRefusalCard(parsed.command, { obstacle, byHand });
   // The node of the guest is known only if Proxmox answers.
-  const first = byHand && guest?.node ? await quorumLines(cluster, parts) : [];
+  const first = restore || (byHand && guest?.node) ? await quorumLines(cluster, parts) : [];
   const isForOne = !byHand && parsed.command.name.endsWith(' recover') && parsed.options['vmid']?.includes(',');
-  const last = isForOne ? ['To get the lines to type by hand, name one guest at a time.'] : [];
-  return { ...card, lines: [...first, ...(card.lines ?? []), ...last], nodes };
+  const whose = restore
+    ? 'For the other guests, get the lines to type by naming'
+    : 'To get the lines to type by hand, name';
+  const last = isForOne && !restore?.isForAll ? [`${whose} one guest at a time.`] : [];
+  if (!restore) return { ...card, lines: [...first, ...(card.lines ?? []), ...last], nodes };
+  const toAllow = cardText`To allow it in chat, ${obstacle.next}`;
+  return {
+    ...card,
+    lines: [...first, ...obstacle.reasons, ...restore.lines, ...last, toAllow],
+    code: [restore.code],
+    nodes,
+  };
+}
+
+/** A bot that may change nothing cannot restore either. */
+async function findRestoreByHand({ cluster, parsed, person, place }: Asked, { steps }: SetupObstacle, parts: Parts) {
+  const vmids = parsed.options['vmid'];
+  const reader = parts.clusters.get(cluster)?.reader();
+  if (!parsed.command.name.endsWith(' recover') || !vmids || !reader || steps.includes('changes')) return undefined;
+  return describeRestoreByHand(vmids, parts.planning.viewFor(person, place, reader));
 }
 
 async function quorumLines(cluster: string, { clusters }: Parts): Promise<CardText[]> {

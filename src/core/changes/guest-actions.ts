@@ -14,7 +14,7 @@ export function equivalentActionsOf(
   const noun = type === 'lxc' ? 'ct' : 'vm';
   return countsAs
     .filter(({ unlessAlready }) => unlessAlready !== status)
-    .map(({ action, risk }) => ({ action: action.replace('{guest}', noun), risk }));
+    .map(({ unlessAlready: _, action, ...rest }) => ({ action: action.replace('{guest}', noun), ...rest }));
 }
 
 /** Returns the tags and the pool of a guest after these changes, or undefined if they set neither. */

@@ -9,6 +9,7 @@ import type { PlanCheck } from './check.ts';
 import { makeCheckedPlan } from './checked-plan.ts';
 import { expectedSecondsOf } from './duration.ts';
 import {
+  asLeftOut,
   describeReasons,
   isLeftOut,
   jointRefusal,
@@ -37,7 +38,9 @@ export async function makeJointPlan(
   if (planned.length === 0 || unplanned.some(({ failure }) => !isLeftOut(failure)))
     throw jointRefusal(unplanned, planned);
 
-  const ordered = planned.toSorted((a, b) => placeInRun(a.plan, context) - placeInRun(b.plan, context));
+  const ordered = planned.toSorted(
+    (a, b) => compareRestores(a.plan, b.plan) || placeInRun(a.plan, context) - placeInRun(b.plan, context),
+  );
   const plans = withoutRepeatedRecords(ordered.map(({ plan }) => plan));
   // At least one guest was planned.
   const { command, version, cluster } = plans[0]!;
@@ -75,39 +78,66 @@ function planMembers(members: readonly MemberRequest[], context: PlanContext, ch
   const open = members.map((member) => ({
     ...member,
     drafted: Promise.withResolvers<readonly PlanChange[]>(),
-    chosen: Promise.withResolvers<readonly unknown[]>(),
+    /** Its choice in the first round, and in that of the guests which let the others go first. */
+    chosen: [Promise.withResolvers<readonly unknown[]>(), Promise.withResolvers<readonly unknown[]>()] as const,
   }));
   const changes = Promise.all(open.map(({ drafted }) => drafted.promise)).then((lists) => lists.flat());
+  const choicesOf = async (some: typeof open, round: 0 | 1) =>
+    (await Promise.all(some.map(({ chosen }) => chosen[round].promise))).flat();
 
   const outcomes = open.map(async ({ command, values, guest, drafted, chosen }, index): Promise<Outcome> => {
+    let round: 0 | 1 = 0;
+    // Nobody may be left waiting for a guest that was refused, or that had nothing to choose.
+    const release = () => {
+      for (const { resolve } of [drafted, ...chosen]) resolve([]);
+    };
     async function inTurn<T>(choose: (earlier: readonly T[]) => Promise<T>): Promise<T> {
-      const choices = await Promise.all(open.slice(0, index).map((other) => other.chosen.promise));
-      const choice = await choose(choices.flat() as T[]);
-      chosen.resolve([choice]);
+      const choice = await choose((await choicesOf(open.slice(0, index), round)) as T[]);
+      chosen[round].resolve([choice]);
+      chosen[1].resolve([]);
       return choice;
     }
+    function afterOthers<T>(): Promise<readonly T[]> {
+      round = 1;
+      chosen[0].resolve([]);
+      return choicesOf(open, 0) as Promise<T[]>;
+    }
+    const previous = earlier.find(({ target }) => target.vmid === guest.vmid);
+    // Its turn comes last, and has its own checks. Until then, no backup storage holds up the others or voids their approval.
+    if (previous && isFromBackup(previous)) {
+      release();
+      return { guest, plan: previous };
+    }
+    let isRestore = false;
     const draft: ChangeCommand['plan'] = async (...given) => {
       try {
         const body = await command.plan(...given);
+        isRestore = isFromBackup(body);
         drafted.resolve(changesOfPlan(body));
         return body;
       } finally {
-        // Nobody may be left waiting for a guest that was refused, or that had nothing to choose.
-        drafted.resolve([]);
-        chosen.resolve([]);
+        release();
       }
     };
-    const previous = earlier.find(({ target }) => target.vmid === guest.vmid);
-    const own = { ...context, previous, joint: { changes, inTurn } };
+    const own = { ...context, previous, joint: { changes, inTurn, afterOthers } };
     try {
       const plan = await makeCheckedPlan({ ...command, plan: draft }, values, own, checks);
       return { guest, plan: withGuestAsTarget(plan, guest) };
     } catch (error) {
-      if (error instanceof Failed) return { guest, failure: error.failure };
-      throw error;
+      if (!(error instanceof Failed)) throw error;
+      return { guest, failure: (isRestore && error.failure.kind !== 'no-quorum' ? asLeftOut(error) : error).failure };
     }
   });
   return Promise.all(outcomes);
+}
+
+const isFromBackup = ({ recovery }: Pick<Plan, 'recovery'>): boolean => recovery?.source === 'backup';
+
+/** A recovery restores guests after all others: by start order, and the small ones first. */
+function compareRestores(a: Plan, b: Plan): number {
+  if (!isFromBackup(a) || !isFromBackup(b)) return Number(isFromBackup(a)) - Number(isFromBackup(b));
+  const orderOf = ({ recovery }: Plan) => recovery?.startOrder ?? Number.MAX_SAFE_INTEGER;
+  return orderOf(a) - orderOf(b) || expectedSecondsOf(a) - expectedSecondsOf(b);
 }
 
 /** Members are told apart by their targets, but the removal of access that only waits has the person as its target. */

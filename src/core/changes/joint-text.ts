@@ -32,6 +32,14 @@ export function jointTitle(planned: readonly PlannedGuest[]): string {
 
 export const isLeftOut = ({ needless, sparesOthers }: Failure): boolean => Boolean(needless ?? sparesOthers);
 
+/** The guest's line of the plan then has the way on, and the other guests go ahead. */
+export function asLeftOut(error: Failed): Failed {
+  const { kind, what, why, next, otherwise = cardText`Next: ${next}` } = error.failure;
+  return new Failed(failure(kind, { what, why: cardText`${why}. ${otherwise}`, next: '', sparesOthers: true }), {
+    cause: error,
+  });
+}
+
 /** Says each reason once, with all the guests that have it, in lines that no chat cuts. */
 export function describeReasons(unplanned: readonly RefusedGuest[]): readonly string[] {
   const byState = Map.groupBy(unplanned, ({ failure }) => (isLeftOut(failure) ? 'Left out' : 'Refused'));

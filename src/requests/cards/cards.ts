@@ -20,7 +20,7 @@ import { quotedReasonLines } from './denial-notice.ts';
 import { withEarlierFactsPlaced } from './earlier-facts.ts';
 import { failedRunCard, unknownResultCard } from './failed-cards.ts';
 import { hasOutlivedItsEnd, isExpiredRemoval, offersToAskAgain, repeatOf, whatIsLeft } from './never-ran.ts';
-import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
+import { buttonRef, planCard, previewOfSeveral, type RequestCardContext, requestFooter } from './plan-card.ts';
 import { awaitingSetTimeCard, missedSetTimeCard } from './set-time-cards.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
 import { waitingRequestCard } from './waiting-card.ts';
@@ -39,7 +39,9 @@ export function requestCard(request: RequestRecord, scene: RequestCardContext): 
   if (request.plan.members && hasResult) return jointResultCard(request, scene, doneCard);
   switch (request.state) {
     case 'waiting': {
-      const preview = request.plan.members ? undefined : scene.command?.preview(request.plan);
+      const preview = request.plan.members
+        ? previewOfSeveral(request.plan, scene.command)
+        : scene.command?.preview(request.plan);
       const offers = [...risks, preview].flatMap((part) => part?.offers ?? []);
       if (typedNotes(request) !== undefined)
         offers.push({ label: 'Show the notes', command: 'approval show', options: { id: request.id } });

@@ -79,7 +79,7 @@ export function planCard(
   scene: RequestCardContext,
 ): Card & Required<Pick<Card, 'lines' | 'details'>> {
   const { plan } = request;
-  const preview = previewOf(plan, plan.members ? undefined : scene.command);
+  const preview = plan.members ? previewOfSeveral(plan, scene.command) : previewOf(plan, scene.command);
   const isAlone = ![...scene.verdict.needs, ...request.votes].some(
     ({ kind }) => kind === 'approvals' || kind === 'approve',
   );
@@ -121,7 +121,12 @@ export function planCard(
   return {
     title: preview.title,
     tone,
-    lines: [...lines.map(fill), ...typedOptionLines(request, scene.command, scene.nameOf, previews), ...bound],
+    lines: [
+      ...(preview.lead ? [preview.lead] : []),
+      ...lines.map(fill),
+      ...typedOptionLines(request, scene.command, scene.nameOf, previews),
+      ...bound,
+    ],
     table: preview.table,
     code,
     details: [...details.map(fill), ...agedFactsLines(request, scene)],
@@ -136,6 +141,11 @@ function agedFactsLines({ createdAt, plan, startedAt }: RequestRecord, { now, zo
 
 const previewOf = (plan: Plan, command: ChangeCommand | undefined): PlanPreview =>
   command?.preview(withEarlierFactsPlaced(plan)) ?? { title: plan.title, tone: 'plain', facts: plan.observations };
+
+export const previewOfSeveral = (plan: Plan, command: ChangeCommand | undefined): PlanPreview => ({
+  ...previewOf(plan, undefined),
+  ...command?.previewOfSeveral?.(membersOfPlan(plan).map((member) => member.plan)),
+});
 
 /** Every card of a request ends with its id, its cluster, who asked and who approved. */
 export function requestFooter(request: RequestRecord, scene: Pick<RequestCardContext, 'nameOf' | 'steps'>): string {

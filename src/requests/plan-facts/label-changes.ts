@@ -28,6 +28,8 @@ export async function withLabelChanges(
   const steps = [...plan.steps, ...(previous?.steps ?? [])];
   const destroyed = changesOfPlan({ steps }).filter((change) => change.kind === 'destroy');
   const guests = plan.guests.map(async (guest): Promise<ChangedGuest> => {
+    // It was taken over from the approved plan, whose backup is not read again before its turn.
+    if (previous?.members?.some((member) => member.guests?.includes(guest))) return guest;
     // The copy that tests a backup does not outlast its run.
     if (destroyed.some(({ vmid }) => vmid === guest.vmid)) return guest;
     const changes = changesByVmid.get(guest.vmid) ?? [];

@@ -22,7 +22,13 @@ import { inPieces } from '../cards/plan-layout.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from '../cards/step-lines.ts';
 import { fitFailureToCard } from '../cards/whole-plan.ts';
 import { capitalizeUnlessName } from '../refusal-cards.ts';
-import { listGuests, listGuestsByState, type MemberResult, readMemberResults } from './member-results.ts';
+import {
+  listGuests,
+  listGuestsByState,
+  type MemberResult,
+  readMemberResults,
+  wasRestoreStopped,
+} from './member-results.ts';
 
 /** On a card that is too long, causes and warnings get this much beside the numbers of all guests. */
 const ROOM_FOR_TEXT = 1000;
@@ -84,7 +90,11 @@ export function jointResultCard(
     tone: state === 'done' ? toneIfDone : 'bad',
     lines: [...problems, ...listGuestsByState(inState(guests, 'not-begun')), ...results, ...notes, ...next],
     code: code.length > 0 ? code : undefined,
-    offers: [...offers, ...(summary?.offers ?? joinOffers([...failed, ...done], scene))].slice(0, MOST_OFFERS),
+    offers: [
+      ...offers,
+      ...joinOffers(summary?.offers ? failed : [...failed, ...done], scene),
+      ...(summary?.offers ?? []),
+    ].slice(0, MOST_OFFERS),
     details: state === 'done' ? details : begunStepLines(scene.steps),
     footer: requestFooter(request, scene),
   };
@@ -132,7 +142,9 @@ function problemLines({ note, state }: RequestRecord, guests: readonly MemberRes
 }
 
 const failedRows = ({ steps }: RequestCardContext) =>
-  steps.filter((row) => !isUndoStep(row) && (row.state === 'failed' || row.state === 'in-doubt'));
+  steps.filter(
+    (row) => !isUndoStep(row) && (row.state === 'in-doubt' || (row.state === 'failed' && !wasRestoreStopped(steps))),
+  );
 
 const ownFailedCard = ({ request, scene: { command, steps } }: Pick<MemberResult, 'request' | 'scene'>) =>
   command?.failedResult?.(request.plan, { ...request, steps });

@@ -1,3 +1,4 @@
+import { STOPPED_RESTORE_ROW } from '../../core/operations/guest/recovery-calls.ts';
 import { currentMember, membersOfPlan, rowsOfMember } from '../../core/plans/members.ts';
 import { type RequestRecord, RUNNING_STATES, type StepRecord } from '../../core/plans/request.ts';
 import { vmidAndName } from '../../core/text/parts.ts';
@@ -53,10 +54,14 @@ export function readMemberResults(request: RequestRecord, scene: RequestCardCont
 
 const isUnderWay = ({ state }: StepRecord): boolean => state === 'intent';
 
+/** The recovery has ended the task itself, so its failure says nothing. */
+export const wasRestoreStopped = (rows: readonly StepRecord[]): boolean =>
+  rows.some(({ name }) => name === STOPPED_RESTORE_ROW);
+
 function stateByRows(rows: readonly StepRecord[], stepCount: number): MemberState {
   const states = rows.filter((row) => !isUndoStep(row)).map(({ state }) => state);
   if (states.includes('in-doubt') || states.includes('intent')) return 'unknown';
-  if (states.includes('failed')) return 'failed';
+  if (states.includes('failed') && !wasRestoreStopped(rows)) return 'failed';
   if (states.filter((state) => state === 'done').length === stepCount && !rows.some(isUndoStep)) return 'done';
   return rows.length === 0 ? 'not-begun' : 'stopped';
 }

@@ -49,8 +49,9 @@ export class PartChecks {
     this.#context = context;
     this.#journal = journal;
     this.#parts = plan.target.vmid === undefined ? partsOfPlan(plan) : [];
-    // The whole plan was checked right before the run.
-    if (!plan.steps[0]?.gate) this.#passedAt.set(0, context.parts.clock.now());
+    // The whole plan was checked right before the run, apart from the restores of a recovery.
+    if (!plan.steps[0]?.gate && plan.members?.[0]?.recovery?.source !== 'backup')
+      this.#passedAt.set(0, context.parts.clock.now());
   }
 
   async before(n: number, step: PlannedStep): Promise<PartVerdict> {

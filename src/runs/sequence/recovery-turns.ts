@@ -231,7 +231,7 @@ export class RecoveryTurns {
       const [isSilent, refusal] = await Promise.all([this.#node.look(this.off.node, true), pings]);
       throwIfInterrupted(signal);
       const sign = this.#node.whyStopped ?? (refusal?.failure.kind === 'conflict' ? refusal.why : undefined);
-      if (sign) this.#halt ??= this.#steps.stop(`${start.says}: not done, ${sign}`);
+      if (sign) this.#halt ??= this.#steps.stop(`${start.says}: not done, ${sign}`, 'check');
       if (this.#halt || (isSilent && !refusal)) return;
       if (tries === TRIES_OF_LAST_CHECK) {
         const why = refusal?.why ?? 'the cluster does not answer';
@@ -253,7 +253,7 @@ export class RecoveryTurns {
       if (ends.aborted) return;
       if (isSilent && !this.#ending) await this.#node.saveSilence(node);
       const { whyStopped } = this.#node;
-      if (whyStopped) this.#halt ??= this.#steps.stop(whyStopped);
+      if (whyStopped) this.#halt ??= this.#steps.stop(whyStopped, 'check');
       if (this.#halt) await allEnded(members.map((member) => this.#givingBack.stopRestore(member)));
       await parts.clock.wait(WATCH_PAUSE_MS, ends);
     }

@@ -92,7 +92,7 @@ export const RESTORE_GUEST = {
     const facts = { vmid, node, type, backup: backupIn(given), given };
     if (!isRecovery) return [createChange(facts)];
     // The guest stays the same one, and nothing of it is deleted.
-    const countsAs = [disruptive('{guest}.restore')];
+    const countsAs = [{ ...disruptive('{guest}.restore'), needsPermit: true as const }];
     return [{ ...facts, kind: 'replace', does: ['adds-size'], may: WHEN_RESTORED, countsAs }];
   },
   guard: null,

@@ -36,7 +36,7 @@ test('one button, one proof and one approval start the guests that ran on a node
   ]);
   expect(plan).not.toContain('pending settings');
   expect(plan).toMatch(/Left out: 104 guest104, stopped before the outage.*recover/);
-  expect(plan).toMatch(/Left out: 105 guest105: No other node has a copy.*backup list/);
+  expect(plan).toMatch(/Left out: .*has no backup of VM 105 guest105.*It has no replica.*backup list/);
   expect(plan).not.toContain('Addresses not compared');
   for (const words of ['must be switched off', 'are dark', 'disabled until']) expect(count(plan, words)).toBe(1);
 
@@ -44,7 +44,7 @@ test('one button, one proof and one approval start the guests that ran on a node
   expect(await endOfRun(world)).toBe('done');
   expect(starts(world)).toEqual([103, 102, 101]);
   expect(runningOn(world, 'pve1')).toEqual([101, 102, 103]);
-  const result = await oscar.reads('Done, but NOT for all guests', 'Left out: 105');
+  const result = await oscar.reads('Done, but NOT for all guests', 'no backup of VM 105');
   for (const words of ['Next: ', 'are kept']) expect(count(result, words)).toBe(1);
 });
 

@@ -1,0 +1,114 @@
+import { nextStep } from '../../../src/core/alerts/advice.ts';
+import { MINUTE } from '../../../src/core/basics/time-units.ts';
+import type { CardText, CommandOffer } from '../../../src/core/chat/card.ts';
+import type { CardWithOffers, PlanPreview } from '../../../src/core/commands/command.ts';
+import { STARTED_AT_HOME_ROW, STOPPED_RESTORE_ROW } from '../../../src/core/operations/guest/recovery-calls.ts';
+import type { Plan } from '../../../src/core/plans/plan.ts';
+import type { RunRecord } from '../../../src/core/plans/request.ts';
+import { sameRequestFor } from '../../../src/core/plans/some-guests.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { formatDuration } from '../../../src/core/text/format.ts';
+import { quoted, vmidAndName } from '../../../src/core/text/parts.ts';
+import type { RecoverIntent } from './intent.ts';
+import { BACKUP_AGE } from './plan-restore.ts';
+
+/** What the cards of `recover` say about guests that come from a backup. */
+
+type Recovery = Plan<RecoverIntent>;
+
+export const isFromBackup = ({ intent }: Recovery): boolean => intent.backup !== undefined;
+
+const rowOf = ({ steps }: RunRecord, name: string) => steps.find((row) => row.name === name);
+const labelOf = ({ target }: Recovery) => vmidAndName({ vmid: Number(target.id), name: target.name });
+
+/** What somebody saw of a node holds only for that moment, so a form asks for it again. */
+const proofOption = ({ intent }: Recovery): CommandOffer['options'] =>
+  intent.seenAt === undefined ? {} : { seen: '' };
+
+/** Waiting may be the better choice, so the plan begins with what each way costs. */
+export function describeChoice(plans: readonly Recovery[]): string | undefined {
+  const restores = plans.filter(isFromBackup);
+  const [oldest] = restores.toSorted((a, b) => (a.intent.at ?? 0) - (b.intent.at ?? 0));
+  if (!oldest) return undefined;
+  const age = oldest.observations.find(({ label }) => label === BACKUP_AGE)?.value;
+  // The restores share the source of their backups, so they take as long together as in turn.
+  const seconds = restores.reduce((sum, { expectedSeconds = 0 }) => sum + expectedSeconds, 0);
+  const takes = formatDuration(Math.ceil(seconds / MINUTE) * MINUTE);
+  const down = plans.length > 1 ? 'the guests stay down' : 'the guest stays down';
+  return `Waiting for ${oldest.intent.from} loses no data, but ${down}. This goes back to ${age}, and takes about ${takes}.`;
+}
+
+export function previewOfSeveral(plans: readonly Recovery[]): Pick<PlanPreview, 'lead' | 'offers'> {
+  const others = plans.filter((plan) => !isFromBackup(plan));
+  const [first] = others;
+  const lead = describeChoice(plans);
+  if (lead === undefined || !first) return { lead };
+  const guests = others.map(({ command, target }) => ({ command, vmid: Number(target.id) }));
+  const { command, options } = sameRequestFor(guests, proofOption(first));
+  return { lead, offers: [{ label: 'Only replicas and shared disks', command, options }] };
+}
+
+export const restoreDetails = ({ intent: { from } }: Recovery): readonly string[] => [
+  `Nothing is deleted: ${from} keeps the old configuration and disks, and no longer starts the guest.`,
+  'A restored guest keeps its number, name, network, pool and backup jobs. Its other settings and its firewall rules are those of the backup, which holds no snapshots.',
+  `Wait instead if ${from} can be back about as soon, or for a database or mail server, whose two histories cannot be merged.`,
+];
+
+export function restoredLines(plan: Recovery): readonly CardText[] {
+  const { from, lacks } = plan.intent;
+  const kept = `${from} keeps the old disks, and no longer starts from them.`;
+  if (!lacks) return [kept];
+  const says = cardText`add ${lacks.join(', ')} as root, then ${commandText('start', { vmid: plan.target.id })}`;
+  return [kept, nextStep({ id: 'start-guest', says, needs: [] })];
+}
+
+/** Says where a guest is whose run has ended half way. */
+export function whereaboutsLines(plan: Recovery, run: RunRecord): readonly CardText[] {
+  const { from, to } = plan.intent;
+  const label = labelOf(plan);
+  const [aside, restore] = [rowOf(run, 'aside'), rowOf(run, 'restore')];
+  const leftover = restore?.state === 'undone' ? [`Its restored disks stay on ${to}, and were never used.`] : [];
+  if (rowOf(run, STARTED_AT_HOME_ROW)?.state === 'done')
+    return [`${label} runs on ${from} again, from its own disks.`, ...leftover];
+  if (!isFromBackup(plan) || aside?.state === 'in-doubt' || aside?.state === 'intent') return [];
+  if (aside?.state !== 'done') return [`${label} belongs to ${from} as before, with its own disks.`, ...leftover];
+  const setAside = `its own configuration is set aside on ${from}`;
+  const vmid = plan.target.id;
+  const goBack = commandText('recover', { vmid, target: from });
+  if (restore?.state === 'done')
+    return [
+      `${label} is restored on ${to}, and ${setAside}.`,
+      cardText`Unless it runs, start it: ${commandText('start', { vmid })}. Once ${from} is back, this returns to its own disks: ${goBack}`,
+    ];
+  return [
+    `${label} is not restored, and ${setAside}, so that node does not start it.`,
+    cardText`Once ${from} is back, this returns to its own disks: ${goBack}`,
+  ];
+}
+
+/** The restore or its start has failed by itself, and the guest is back on its node. Another backup may work. */
+export function failedRestoreCard(plan: Recovery, run: RunRecord): CardWithOffers | undefined {
+  const failed = run.steps.find(
+    ({ name, sent, state }) => /^(restore|start)$/.test(name) && state === 'failed' && sent > 0,
+  );
+  if (!failed || rowOf(run, 'aside')?.state !== 'undone' || rowOf(run, STOPPED_RESTORE_ROW)) return undefined;
+  const { older } = plan.intent;
+  const { command, target } = plan;
+  const title = `${failed.name === 'start' ? 'Start' : 'Restore'} FAILED: ${labelOf(plan)} on ${plan.intent.to}`;
+  const lines = [...failed.note.split('\n').map((line) => [quoted(line)]), ...run.left, ...whereaboutsLines(plan, run)];
+  if (rowOf(run, STARTED_AT_HOME_ROW)?.state === 'done') return { title, tone: 'bad', lines };
+  const options = { vmid: target.id, ...proofOption(plan) };
+  const retry = { label: `Retry ${target.id}`, command, options };
+  const orOlder = older
+    ? cardText`, or try the backup before it with ${asCode(`from:${older}`)}`
+    : '. It has no older backup';
+  const says = cardText`fix the cause and recover ${target.id} again${orOlder}`;
+  return {
+    title,
+    tone: 'bad',
+    lines: [...lines, nextStep({ id: 'recover-again', says, needs: [] })],
+    offers: older
+      ? [{ label: `Older backup of ${target.id}`, command, options: { ...options, from: older } }, retry]
+      : [retry],
+  };
+}
