@@ -36,6 +36,7 @@ import type { ChatParts } from './dependencies.ts';
 import { CommandDispatcher } from './dispatch/dispatch.ts';
 import { HandlerContexts } from './dispatch/handler-contexts.ts';
 import { type ButtonCommand, type ButtonMeaning, ChatForms } from './forms/forms.ts';
+import { OpenForms } from './forms/open-forms.ts';
 import { asIfTyped, Guesses } from './guesses/guesses.ts';
 import { withLinkToNamedGuest } from './refusals/guest-link.ts';
 import { EventLoopQueue, type RateLimitKind, RateLimits } from './refusals/rate-limits.ts';
@@ -61,6 +62,7 @@ export class ChatReceiver implements ChatListener {
   readonly #entryQueue = new EventLoopQueue();
   readonly #limits: RateLimits;
   readonly #forms: ChatForms;
+  readonly #openForms: OpenForms;
   readonly #guesses: Guesses;
 
   constructor(parts: ChatReceiverParts) {
@@ -70,6 +72,7 @@ export class ChatReceiver implements ChatListener {
     this.#limits = new RateLimits(parts.config.limits, parts.clock);
     this.#dispatch = new CommandDispatcher(parts, this.#contexts, this.#limits);
     this.#forms = new ChatForms(parts, this.#contexts, (query) => this.complete(query));
+    this.#openForms = new OpenForms(parts.clock);
     this.#completer = makeCompleter(parts, this.#contexts);
     this.#guesses = new Guesses({ parts, contexts: this.#contexts, complete: this.#completer }, this.#forms);
   }
@@ -202,7 +205,8 @@ export class ChatReceiver implements ChatListener {
     const { config, registry, selftests } = this.#parts;
     const { actor, delivery, place, reply } = click;
     const { command, offer, options } = meaning;
-    if (offer && !(await this.#isStillOffered(offer)))
+    const wasFormOpen = click.answers !== undefined && this.#openForms.take(click);
+    if (offer && !wasFormOpen && !(await this.#isStillOffered(offer)))
       fail('changed', {
         what: 'Nothing done: this button is outdated',
         why: 'The message has changed in the meantime',
@@ -229,7 +233,11 @@ export class ChatReceiver implements ChatListener {
   }
 
   async prompt(press: ButtonPress): Promise<ButtonForm | undefined> {
-    return this.#isRemoved(press.actor) ? undefined : this.#forms.prompt(press);
+    if (this.#isRemoved(press.actor)) return undefined;
+    const form = await this.#forms.prompt(press);
+    const offer = form && (await this.#parts.store.offer(press.ref));
+    if (offer && (await this.#isStillOffered(offer))) this.#openForms.noteOpened(press);
+    return form;
   }
 
   async form(text: string, who: Pick<IncomingCommand, 'actor' | 'place'>): Promise<CommandForm | undefined> {

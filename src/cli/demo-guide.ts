@@ -18,6 +18,7 @@ export const fourNodesTour: DemoTour = (simulator, audit) => [
   ...failedBackupSteps(simulator, 117, 'container 117 wiki'),
   ...ownScriptSteps(simulator, audit),
   ...updateSteps(audit),
+  ...greenStatusSteps(audit),
 ];
 
 export const oneHostTour: DemoTour = (simulator, audit) => [
@@ -239,6 +240,53 @@ function updateSteps(audit: Audit): readonly GuideStep[] {
       happened: () => audit.has('request', own),
     },
     approvalStep(audit, own, 'Approve the update as Oscar', `To update every node in turn, type ${command} all.`),
+  ];
+}
+
+/** The demo begins with two problems, which its first card names. */
+function greenStatusSteps(audit: Audit): readonly GuideStep[] {
+  const uncovered = '110,115,120,200,201';
+  const backups = { command: 'backup run', options: { vmid: uncovered } };
+  const replica = { command: 'replication add', vmid: 201 };
+  const rule = { command: 'ha set', vmid: 201 };
+  return [
+    {
+      part: 'Get a green status',
+      title: `Add five guests to the backup job, then press ${RUN_IT}`,
+      about: 'The first card named them: they have no job.',
+      person: 'alice',
+      send: 'backup cover',
+      happened: () => audit.has('done', 'backup cover'),
+    },
+    {
+      title: `Back them up now, then press ${RUN_IT}`,
+      about: 'A job is only a promise. Green means that the backups are there.',
+      person: 'alice',
+      send: `backup run ${uncovered}`,
+      happened: () => audit.has('done', backups),
+    },
+    {
+      title: `Replicate docker-prod, then press ${RUN_IT}`,
+      about: 'HA manages it, but no other node has a copy of its disk.',
+      person: 'alice',
+      send: 'replication add 201 ovh2',
+      happened: () => audit.has('done', replica),
+    },
+    {
+      title: 'Ask to keep it on those two nodes',
+      about: 'Otherwise HA may still choose a node without a copy.',
+      person: 'alice',
+      send: 'ha set 201 nodes:ovh1,ovh2 strict:yes',
+      happened: () => audit.has('request', rule),
+    },
+    approvalStep(audit, rule, 'Approve the rule as Oscar', 'HA now starts it only where its disk is.'),
+    {
+      title: 'Look at the status',
+      about: 'The tick comes when monitoring has seen all that, within a minute or two.',
+      person: 'alice',
+      send: 'status',
+      happened: async () => (await audit.has('done', rule)) && audit.has('read', 'cluster status'),
+    },
   ];
 }
 

@@ -172,7 +172,8 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
       await choose(approve);
       await isDone(approve);
     };
-    await expect.poll(() => steps.count()).toBe(25);
+    await expect.poll(() => steps.count()).toBe(31);
+    expect(await steps.nth(1).getAttribute('aria-label')).toContain('Switch to Oscar');
     await askAndApprove('Ask for a container', 'create CT 100', 'Approve the container');
     await shows(page, 'CT 100 hello runs on ovh1');
     await askAndApprove('Ask for access', '117 wiki', 'Approve the access');

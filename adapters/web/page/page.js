@@ -17,7 +17,7 @@ const stream = createStream({ people: session.people, person: () => person, chan
 const people = createPeople(session.people, switchPerson);
 const channels = createChannels(session.channels, switchChannel);
 const switches = createSwitches(flip);
-const guide = createGuide(startStep);
+const guide = createGuide(startStep, session.people);
 const line = createLine({ menu: () => session.menu, complete, send });
 
 async function waitForSession() {

@@ -125,15 +125,23 @@ function stepState(isDone, isNext) {
   return isNext ? 'next' : 'later';
 }
 
+/** A click on the step switches the person. Whoever types or presses by hand has to be told. */
+function aboutStep(steps, index, people) {
+  const { about, person } = steps[index];
+  const before = steps.slice(0, index).findLast((step) => step.person)?.person ?? people[0]?.id;
+  const name = people.find(({ id }) => id === person)?.name;
+  return name && person !== before ? `Switch to ${name}, or click here. ${about}` : about;
+}
+
 /** Draws the steps for a newcomer. The server reads from the cluster which are done; `start(step)` acts on one. */
-export function createGuide(start) {
+export function createGuide(start, people) {
   let drawnTitles = '';
   let items = [];
   const draw = ({ steps, afterwards, sites = [] }) => {
     const parts = [];
     items = steps.map((step, index) => {
       if (step.part || parts.length === 0) parts.push(h('ol', { 'aria-label': step.part, start: index + 1 }));
-      const about = h('small', {}, step.about);
+      const about = h('small', {}, aboutStep(steps, index, people));
       const button = h(
         'button',
         { type: 'button', onclick: () => start(step) },
@@ -166,10 +174,10 @@ export function createGuide(start) {
         ({ part, done, skipped }, index) => !done && !skipped && !part && guide.steps[index - 1]?.done,
       );
       const next = begun < 0 ? guide.steps.findIndex(({ done, skipped }) => !done && !skipped) : begun;
-      for (const [index, { title, about, done }] of guide.steps.entries()) {
+      for (const [index, { title, done }] of guide.steps.entries()) {
         const { item, button } = items[index];
         item.dataset.state = stepState(done, index === next);
-        button.setAttribute('aria-label', `${title}${done ? ', done' : ''}. ${about}`);
+        button.setAttribute('aria-label', `${title}${done ? ', done' : ''}. ${aboutStep(guide.steps, index, people)}`);
         if (index === next) button.setAttribute('aria-current', 'step');
         else button.removeAttribute('aria-current');
       }

@@ -7,8 +7,13 @@ import { type Problem, problemsOfAlert } from './problems.ts';
 export const EXPECTED_LABEL = 'This is expected…';
 export const CHECKED_TITLE = 'Mark as checked';
 
-/** Nobody expects a damaged disk. The same command closes its alert, once somebody has looked. */
-const expectedLabelOf = ({ kind }: Incident) => (kind === 'disk-in-doubt' ? `${CHECKED_TITLE}…` : EXPECTED_LABEL);
+export const REGULAR_LABEL = 'This happens regularly…';
+
+/** Nothing is left to expect of a problem that has ended, except its return, and nobody expects a damaged disk. */
+function expectedLabelOf({ kind, state }: Incident): string {
+  if (state !== 'open') return REGULAR_LABEL;
+  return kind === 'disk-in-doubt' ? `${CHECKED_TITLE}…` : EXPECTED_LABEL;
+}
 
 /** The button with which a person accepts an alert, if there is anything to accept. A past event has no end to ask for. */
 export function expectedOffers(alert: Incident, label = expectedLabelOf(alert)): readonly CommandOffer[] {

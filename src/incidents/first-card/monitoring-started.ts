@@ -12,6 +12,7 @@ import type { ChatPlace } from '../../core/chat/chat.ts';
 import { SEES_ALL } from '../../core/people/guest-visibility.ts';
 import { isSameHost } from '../../core/site/hosts-bot.ts';
 import type { StoredOffer } from '../../core/store/store.ts';
+import { cardTextAsString } from '../../core/text/card-text.ts';
 import { giveWay } from '../../core/waiting/give-way.ts';
 import { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
 import { storedOffer, withButtons } from '../../messages/notices.ts';
@@ -79,6 +80,14 @@ function correctForClockSetBack(baseline: StartUpPhase, at: number): StartUpPhas
   return { since: since - shiftMs, until: at, looked: looked && looked - shiftMs };
 }
 
+type WithDoubts = { readonly outcomes: Pick<FirstLook['outcomes'], 'doubts'> };
+
+/** A line such as “waiting for…” must leave the card when that is over, also while other alerts stay open. */
+export function hasFewerDoubts({ outcomes }: WithDoubts, shown: WithDoubts | undefined): boolean {
+  const before = new Set(shown?.outcomes.doubts.map(cardTextAsString));
+  return outcomes.doubts.length < before.size && outcomes.doubts.every((line) => before.has(cardTextAsString(line)));
+}
+
 /** Tracks each cluster's start-up phase, and posts the one card of each channel that lists the existing problems. */
 export class MonitoringStarted {
   readonly #parts: IncidentParts;
@@ -141,7 +150,7 @@ export class MonitoringStarted {
     const look = await this.#readLook(cluster);
     this.#dueAt.set(cluster, at + toMs(MINUTE));
     // What has happened since has cards of its own. If it has left traces on this one, they go when it is over.
-    if (at >= until && dueAt > 0 && look.hasNewAlerts) return;
+    if (at >= until && dueAt > 0 && look.hasNewAlerts && !hasFewerDoubts(look, this.#looks.get(cluster))) return;
     if (look.outcomes.doubts.length === 0 && !look.hasNewAlerts) this.#dueAt.delete(cluster);
     this.#looks.set(cluster, look);
     const { config } = this.#parts;

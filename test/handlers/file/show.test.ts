@@ -99,6 +99,7 @@ describe('file show', () => {
     const folder = await show({}, { nodes: answer({ type: 'directory', names, whole: true }) });
     expect(folder.code).toEqual(['conf.d/\na\\u{202E}b  2 KiB']);
     expect(folder.facts).toContainEqual({ label: 'Contains', value: '12 names, 4 KiB' });
+    expect(folder.lines).toEqual(['The names in its subfolders are counted, but not listed.']);
     expect(text(await show({}, { nodes: answer({ binary: true }) }))).toContain('This is not a text file.');
     const link = await show({}, { nodes: answer({ type: 'symlink', target: '/srv/x' }) });
     expect(link.facts).toContainEqual({ label: 'Link to', value: '/srv/x' });

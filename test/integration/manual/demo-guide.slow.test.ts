@@ -36,6 +36,12 @@ const FOUR_NODES: Outcomes = [
   ['Approve the script as Oscar', 'Script OK: prune-logs in CT 102 off-query'],
   ['Ask to update ovh4', 'update node ovh4'],
   ['Approve the update as Oscar', 'Updated: ovh4'],
+  [`Add five guests to the backup job, then press ${RUN_IT}`],
+  [`Back them up now, then press ${RUN_IT}`],
+  [`Replicate docker-prod, then press ${RUN_IT}`],
+  ['Ask to keep it on those two nodes'],
+  ['Approve the rule as Oscar'],
+  ['Look at the status', '4 of 4 nodes up'],
 ];
 
 const ONE_HOST: Outcomes = [
@@ -64,8 +70,8 @@ const OUTCOMES = { 'four-nodes': FOUR_NODES, 'one-host': ONE_HOST, 'two-nodes': 
 const SITES: (keyof typeof OUTCOMES)[] = IS_FULL_RUN ? ['four-nodes', 'one-host', 'two-nodes'] : ['four-nodes'];
 
 test.concurrent.for(SITES)(
-  'each step of the guide to %s works, and is ticked off when it has happened',
-  { timeout: 300_000 },
+  'each step of the guide to %s works and is ticked off when it has happened, and the status is green in the end',
+  { timeout: 420_000 },
   async (site, { expect }) => {
     // Only four nodes have HA. If it fenced and recovered between two polls, the bot would see a mere move.
     const demo = await startDemo({ site: DEMO_SITES[site], taskMs: 20, speed: site === 'four-nodes' ? 5 : 60 });
@@ -135,6 +141,12 @@ test.concurrent.for(SITES)(
         await expect.poll(shown, { timeout: 120_000, message: step.title }).toContain(OUTCOMES[site][index]![1] ?? '');
         await expect.poll(done, { timeout: 120_000, message: step.title }).toBe(index + 1);
       }
+      const lastStatus = async () => {
+        await deliver('/api/say', { person: 'alice', channel: 'ops', input: { text: 'status' } });
+        const card = (await cards('alice')).findLast(({ card }) => / up\b.*: cluster demo$/.test(card!.title))?.card;
+        return [card?.tone, card?.title, card?.lines];
+      };
+      await expect.poll(lastStatus, { timeout: 120_000, interval: 5000 }).toContain('good');
     } finally {
       for (const open of pages.values()) open.close();
       await demo.stop();

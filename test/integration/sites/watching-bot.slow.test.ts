@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { expect, test } from 'vitest';
 import { SITE_WORLDS } from '../../../adapters/simulator/index.ts';
-import { EXPECTED_LABEL } from '../../../src/core/alerts/expected-offer.ts';
+import { REGULAR_LABEL } from '../../../src/core/alerts/expected-offer.ts';
 import { MONITORING_STARTED } from '../../../src/core/text/common-words.ts';
 import { MONITORING_VERBS } from '../../../src/core/verbs/index.ts';
 import { MINUTE, open } from '../../src/incidents/news-world.ts';
@@ -34,7 +34,9 @@ test('a resolved card offers neither a log that the token may not read, nor a ha
   await take(lost());
   const { id } = await firstOpenAlert();
   await take(back({ at: at() }));
-  expect(await world.oscar.reads('Resolved', 'To allow node log')).not.toMatch(/\[Log of|This is expected/);
+  expect(await world.oscar.reads('Resolved', 'To allow node log')).not.toMatch(
+    /\[Log of|This is expected|This happens regularly/,
+  );
   await world.oscar.says(`alert silence id:${id} regular:yes reason:nightly`);
   await world.oscar.reads('did not record whether a node was shut down');
 });
@@ -70,8 +72,8 @@ test('on one of two nodes that allow only monitoring, the bot names its node, an
   await passes(3);
   await simulator.switchLine(true);
   await passes(1);
-  await oscar.reads('Resolved', EXPECTED_LABEL);
-  await oscar.fills(EXPECTED_LABEL, { reason: 'nightly' });
+  await oscar.reads('Resolved', REGULAR_LABEL);
+  await oscar.fills(REGULAR_LABEL, { reason: 'nightly' });
   await oscar.runsIt('NO ANSWER');
   await world.becomes('done', 'alert silence');
   await oscar.says(`alert silence id:${(await newestDrop()).id} regular:yes for:14d reason:"until the fibre comes"`);

@@ -2,6 +2,7 @@ import { beforeEach, expect, test } from 'vitest';
 import type { Card } from '../../../src/core/chat/card.ts';
 import { defineSchedule, type Notice } from '../../../src/core/commands/schedule.ts';
 import { NOT_ALLOWED } from '../../../src/core/text/common-words.ts';
+import { inFields } from '../../contract/slack-driver.ts';
 import { OPS, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
@@ -124,4 +125,25 @@ test('two presses are two requests, as two typed lines are, and one delivery is 
   await world.nina.reads('asked by nina');
   const asked = await world.store.requests({ states: ['waiting'] });
   expect(asked.map(({ requester }) => requester).sort()).toEqual(['nina', 'oscar']);
+});
+
+test('what was typed into a form counts although its button has gone meanwhile, but a form that opens too late does not', async () => {
+  const offer = { label: 'Rename it…', command: 'ct rename', options: { vmid: '120', hostname: '' } };
+  notice = { key: 'name', card: { title: 'staging needs a name', tone: 'warning' }, offers: [offer] };
+  await world.runs('teller');
+  await world.oscar.reads('staging needs a name', offer.label);
+  const old = world.oscar.screen('staging needs a name');
+  const user = world.slack.user(PEOPLE.oscar.slack);
+  const opened = await user.clicks(old, offer.label).view();
+  notice = { key: 'name', card: { title: 'staging keeps its name', tone: 'plain' } };
+  await world.runs('teller');
+  await world.oscar.reads('staging keeps its name');
+
+  const countRefusals = () => world.oscar.sees().filter((text) => text.includes('this button is outdated')).length;
+  const refusedBefore = countRefusals();
+  await user.submits(opened, inFields({ hostname: 'stage-2' }));
+  await world.becomes('waiting', 'ct rename');
+  await user.submits(await user.clicks(old, offer.label).view(), inFields({ hostname: 'stage-3' }));
+  await expect.poll(countRefusals).toBe(refusedBefore + 1);
+  expect((await world.request('ct rename')).options).toMatchObject({ hostname: 'stage-2' });
 });

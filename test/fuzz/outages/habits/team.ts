@@ -1,3 +1,4 @@
+import { EXPECTED_LABEL, REGULAR_LABEL } from '../../../../src/core/alerts/expected-offer.ts';
 import { DAY, HOUR, MINUTE } from '../../../../src/core/basics/time-units.ts';
 import { listen } from '../../../support/platforms/loopback.ts';
 import { type Message, textOf } from '../channel.ts';
@@ -12,7 +13,6 @@ import { clusterOfSite, type Site } from './sites.ts';
 /** The bot looks so many minutes after people have done something, and otherwise seldom. */
 const LOOKS_AFTER = [3, 8, 18, 70];
 const LONGEST_PAUSE = 6 * HOUR;
-const EXPECTED = 'This is expected';
 
 const isAlarming = ({ card }: Message) => card.tone === 'warning' || card.tone === 'bad';
 
@@ -126,7 +126,9 @@ export class Team implements Routine {
 
   async #declare(habit: Habit, message: Message): Promise<void> {
     const { title } = message.card;
-    const button = (await this.user.buttonsOn([message])).find(({ label }) => label.startsWith(EXPECTED));
+    const button = (await this.user.buttonsOn([message])).find(({ label }) =>
+      [EXPECTED_LABEL, REGULAR_LABEL].includes(label),
+    );
     if (!button) return this.#complain(`no button on: ${title}`);
     const { request, card } = await this.user.presses(button, {
       reason: habit.name,

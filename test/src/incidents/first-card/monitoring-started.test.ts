@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { worded } from '../../../../src/core/alerts/advice.ts';
 import type { Outcome } from '../../../../src/core/alerts/outcome.ts';
+import { hasFewerDoubts } from '../../../../src/incidents/first-card/monitoring-started.ts';
 import { openAlerting, textOf } from '../alerts-without-chat.ts';
 
 test.each([
@@ -42,3 +43,11 @@ test.each([
     expect(textOf(card).includes('the doubt')).toBe(isShown);
   },
 );
+
+test.each([
+  ['is redrawn when a wait on it is over', ['waiting', 'unknown'], ['unknown'], true],
+  ['stays while nothing on it is over', ['waiting'], ['waiting'], false],
+  ['takes no later trouble in the place of a wait', ['waiting', 'unknown'], ['down'], false],
+])('beside later alerts, the first card %s', (_name, shown, now, isRedrawn) => {
+  expect(hasFewerDoubts({ outcomes: { doubts: now } }, { outcomes: { doubts: shown } })).toBe(isRedrawn);
+});
