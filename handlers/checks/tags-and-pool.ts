@@ -3,7 +3,8 @@ import { defineCheck } from '../../src/core/changes/check.ts';
 import { disruptive, labelsAfter, routine } from '../../src/core/changes/guest-actions.ts';
 import { type GuestLabels, isProductionTag, PRODUCTION_DANGER } from '../../src/core/cluster/guests.ts';
 import type { PlanDangerCode } from '../../src/core/plans/danger-codes.ts';
-import type { Defaults } from '../../src/core/site/house-rules.ts';
+import { type Defaults, GUEST_RULES } from '../../src/core/site/house-rules.ts';
+import { exceptionTag } from '../../src/core/site/rule-exceptions.ts';
 import { findIgnoringTag, GUEST_CHECKS } from '../../src/core/systems/systems.ts';
 import { SNAPSHOT_CLASSES, snapshotRetentionOf } from '../snapshot/schedule/retention.ts';
 
@@ -33,12 +34,24 @@ export const tagsAndPoolCheck = defineCheck({
       ];
       return losses.map((loss) => ({ ...loss, guest }));
     });
+    // Whichever command exempts a guest from a house rule, the policies of `rules except` hold.
+    const exempted = changes.flatMap((change) => {
+      const guest = context.configured(change.vmid) ?? context.guest(change.vmid);
+      const gained =
+        guest && labelsAfter(guest, [change])?.tags.filter((tag) => !inLowerCase(guest).tags.includes(tag));
+      return guest && gained?.some((tag) => EXCEPTION_TAGS.includes(tag)) ? { ...routine('rules.except'), guest } : [];
+    });
     return {
       risks: found.map(({ code, says, guest }) => ({ code, says, vmid: guest.vmid })),
-      actions: found.flatMap(({ countsAs, guest }) => countsAs.map((action) => ({ ...action, guest }))),
+      actions: [
+        ...found.flatMap(({ countsAs, guest }) => countsAs.map((action) => ({ ...action, guest }))),
+        ...exempted,
+      ],
     };
   },
 });
+
+const EXCEPTION_TAGS = GUEST_RULES.map(exceptionTag);
 
 const inLowerCase = ({ tags, pool }: GuestLabels): GuestLabels => ({
   tags: tags.map((tag) => tag.toLowerCase()),

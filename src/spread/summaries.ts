@@ -1,5 +1,6 @@
 import type { Outcome } from '../core/alerts/outcome.ts';
 import { readStoredReport } from '../core/alerts/stored-news.ts';
+import type { BackupServerFacts } from '../core/backups/backup-server-report.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Clock } from '../core/clock.ts';
 import type { GuestTraffic } from '../core/cluster/guest-traffic.ts';
@@ -32,6 +33,7 @@ interface Pulse {
   readonly exceptions?: ReturnType<MonitoringFacts['exceptions']>;
   readonly isSilent?: boolean;
   readonly traffic?: readonly GuestTraffic[];
+  readonly backupServers?: BackupServerFacts;
   /** The good outcomes of guests are many and seldom change, so they are with the guests instead. */
   readonly outcomes?: ReturnType<MonitoringFacts['outcomes']>;
 }
@@ -96,6 +98,7 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
     lastSeen: seen && withoutGuests(seen),
     exceptions: facts.exceptions(cluster),
     isSilent: facts.isSilent(cluster),
+    backupServers: poller.backupServers(cluster),
     traffic: heaviest(poller.traffic(cluster)),
     outcomes: outcomes && { ...outcomes, all: byGuest.get(undefined) ?? [] },
   };
@@ -149,6 +152,7 @@ export class ClusterSummaries {
     exceptions: (cluster) => this.#byCluster.get(cluster)?.pulse.exceptions ?? [],
     lastSeen: (cluster) => lastSeenOf(this.#byCluster.get(cluster)),
     isSilent: (cluster) => this.#byCluster.get(cluster)?.pulse.isSilent === true,
+    backupServers: (cluster) => this.#byCluster.get(cluster)?.pulse.backupServers,
     traffic: (cluster) => this.#byCluster.get(cluster)?.pulse.traffic ?? [],
   };
 

@@ -10,6 +10,7 @@ import {
   requestResource,
 } from '../../access/policy-questions.ts';
 import { redactedRecords, withoutHiddenRequests } from '../../access/visible-requests.ts';
+import { configuredBackupServers } from '../../config/backup-servers.ts';
 import { botHome } from '../../config/bot-home.ts';
 import { configuredSites } from '../../config/sites.ts';
 import type { AlertReader, Incident } from '../../core/alerts/incident.ts';
@@ -229,6 +230,10 @@ export class HandlerContexts {
       alerts: this.alerts(person, place),
       usesHa: () => this.#parts.memories.lastSeen(cluster ?? '')?.usesHa,
       traffic: () => this.#parts.memories.traffic?.(cluster ?? '') ?? [],
+      get backupServers() {
+        return configuredBackupServers(config, clusterNames());
+      },
+      backupServerFacts: (name) => this.#parts.memories.backupServers?.(name),
       monitoring: monitoringSettingsOf(config.clusters[cluster ?? '']),
       get readOnlyHolds() {
         return [...readOnly.holds, ...changeHold.holds].filter(

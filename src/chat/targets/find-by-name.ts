@@ -1,5 +1,5 @@
 import { describeNotFound, pickGuest } from '../../access/pick-guest.ts';
-import type { ParsedCommand } from '../../commands/parse.ts';
+import { type ParsedCommand, parseStructuredCommand } from '../../commands/parse.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import { shownCommandName } from '../../core/commands/command.ts';
 import { adviceForEmptyGroup, isGroupKind } from '../../core/commands/guest-selection.ts';
@@ -10,6 +10,7 @@ import { findClosestMatch } from '../../core/text/closest-match.ts';
 import { WAS_NOT_RUN } from '../../core/text/common-words.ts';
 import { withDeadline } from '../../core/waiting/bystanders.ts';
 import type { ChatParts } from '../dependencies.ts';
+import { lineForBackupServer } from './backup-server-word.ts';
 import { type Asker, type ClusterContents, readClusterContents, viewsOf, visibleLastSeen } from './cluster-contents.ts';
 import { clustersWith, matchesIn, mayHaveUnseen, type NamedTarget } from './named-targets.ts';
 import { failWhichCluster } from './which-cluster.ts';
@@ -39,6 +40,9 @@ export async function findClusterByName(search: NameSearch, parts: ChatParts): P
   const having = clustersWith(targets, contents);
   const unknown = contents.filter((one) => !having.includes(one) && mayHaveUnseen(one, targets));
   const [first] = having;
+  const ofBackupServer = !first && lineForBackupServer(parsed);
+  if (ofBackupServer)
+    return { cluster: undefined, parsed: parseStructuredCommand(...ofBackupServer, parts.registry, '') };
   if (!first) return failNowhere(search, contents);
   assertInOneCluster(search, first, contents);
   // An answer from the wrong cluster does no harm, and says what was left out. A change there would.

@@ -17,6 +17,7 @@ import { joinText } from '../../core/text/parts.ts';
 import { commandPrefixAt } from '../../requests/planning.ts';
 import type { ChatParts } from '../dependencies.ts';
 import type { HandlerContexts } from '../dispatch/handler-contexts.ts';
+import { lineForBackupServer } from './backup-server-word.ts';
 import { selectGuestsOfNode } from './guests-of-node.ts';
 import { selectGuests } from './select-guests.ts';
 
@@ -120,6 +121,8 @@ async function chooseLongLine(line: ShortLine, reader: Names): Promise<LongLine>
   const nodeRival = hasCommandFor('node', line) ? node : undefined;
   if (named.length > 1 || (named.length === 1 && nodeRival !== undefined)) return askWhich(line, named, nodeRival);
   if (named.length === 0 && node !== undefined) return lineForNode(line, node);
+  const ofBackupServer = named.length === 0 && lineForBackupServer(line);
+  if (ofBackupServer) return ofBackupServer;
   try {
     return lineForGuest(line, pickGuest(await guestsOrTemplates(reader, target), target));
   } catch (error) {

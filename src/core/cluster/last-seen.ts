@@ -1,3 +1,4 @@
+import type { BackupServerFacts } from '../backups/backup-server-report.ts';
 import type { Guest, GuestType, Node } from './cluster.ts';
 import type { GuestTraffic } from './guest-traffic.ts';
 
@@ -55,4 +56,5 @@ export interface ClusterMemories {
   readonly isSilent: (cluster: string) => boolean;
   /** The rates of the guests that ran during the last two polls. */
   readonly traffic?: (cluster: string) => readonly GuestTraffic[];
+  readonly backupServers?: (cluster: string) => BackupServerFacts | undefined;
 }

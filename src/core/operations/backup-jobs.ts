@@ -1,9 +1,9 @@
 import type { FactsOf, PlanChange } from '../changes/change.ts';
 import { WHEN_JOB_PRUNES } from '../changes/common-changes.ts';
-import { routine } from '../changes/guest-actions.ts';
+import { disruptive, routine } from '../changes/guest-actions.ts';
 import type { BackupJob } from '../cluster/cluster.ts';
 import type { ByHand } from '../commands/by-hand.ts';
-import { type ApiCall, type PlannedStep, type Probe, RUN_MARKER } from '../plans/plan.ts';
+import { type ApiCall, type BackupJobMembers, type PlannedStep, type Probe, RUN_MARKER } from '../plans/plan.ts';
 import type { ProbeOfKind } from '../plans/probe.ts';
 import { ResourcesAnswer } from '../pve/answers/for-commands.ts';
 import { apiPath } from '../pve/api-path.ts';
@@ -16,7 +16,7 @@ import { quoteForShell } from '../text/shell-word.ts';
 import { inProxmox } from './by-hand.ts';
 import { hasMarkOfRun } from './evidence.ts';
 import { probeAnswer } from './lookups.ts';
-import { failAsUnlisted, type Operation, type ProbedCluster } from './operation.ts';
+import type { Operation, ProbedCluster } from './operation.ts';
 
 /** Proxmox asks for Sys.Modify on everything here, which no role has. A node does it where the token may not. */
 
@@ -179,6 +179,8 @@ export const SET_JOB_RETENTION = {
   },
 } satisfies Operation<'backup-job-keeps'>;
 
+const CHANGED_MEANWHILE = 'somebody changed the job at the same time: see {root}backup jobs, then ask again';
+
 /** The step adds guests to a job's list, or takes them off the exclusions of a job for all guests. */
 export function addToJobStep(job: BackupJob, vmids: readonly number[]): BackupJobStep {
   const probe = (want: boolean): Probe => ({ kind: 'backup-job-takes', job: job.id, vmids, want });
@@ -189,15 +191,33 @@ export function addToJobStep(job: BackupJob, vmids: readonly number[]): BackupJo
     says: `Adding ${vmids.join(', ')} to backup job ${job.id}`,
     call: { ...call, members: { change: 'join', vmids } },
     ...readBack(probe(true)),
-    otherwise: 'somebody changed the job at the same time: see {root}backup jobs, then ask again',
+    otherwise: CHANGED_MEANWHILE,
     undo: [{ says, call: { ...call, members: { change: 'leave', vmids } }, probe: probe(false), needsMarker: false }],
-    byHand: [manualJoinCommand(job, vmids)],
+    byHand: [manualMembersCommand(job, { change: 'join', vmids })],
   };
 }
 
-function manualJoinCommand(job: BackupJob, vmids: readonly number[]): string {
-  const [changed] = Object.entries(backupJobMemberParams(job, { change: 'join', vmids }) ?? {});
-  const [name, value] = changed ?? ['vmid', vmids.join(',')];
+/** The step takes guests off a job's list, or adds them to the exclusions of a job for all guests. */
+export function leaveJobStep(job: BackupJob, vmids: readonly number[]): BackupJobStep {
+  const probe = (want: boolean): Probe => ({ kind: 'backup-job-takes', job: job.id, vmids, want });
+  const call: ApiCall = { method: 'PUT', path: backupJobPath(job), params: {} };
+  const says = `Adding ${vmids.join(', ')} to backup job ${job.id} again`;
+  return {
+    name: `leave-${job.id}`,
+    says: `Taking ${vmids.join(', ')} out of backup job ${job.id}`,
+    call: { ...call, members: { change: 'leave', vmids } },
+    ...readBack(probe(false)),
+    otherwise: CHANGED_MEANWHILE,
+    undo: [{ says, call: { ...call, members: { change: 'join', vmids } }, probe: probe(true), needsMarker: false }],
+    byHand: [manualMembersCommand(job, { change: 'leave', vmids })],
+  };
+}
+
+export const leaveJobByHand = inProxmox('take the guest out of its backup jobs', 'Datacenter → Backup');
+
+function manualMembersCommand(job: BackupJob, members: BackupJobMembers): string {
+  const [changed] = Object.entries(backupJobMemberParams(job, members) ?? {});
+  const [name, value] = changed ?? ['vmid', members.vmids.join(',')];
   return `pvesh set ${backupJobPath(job)} --${name} ${value}`;
 }
 
@@ -224,12 +244,12 @@ function coverByHand({ vmid = [] }: { readonly vmid?: readonly string[] }): ByHa
 }
 
 export const JOIN_BACKUP_JOB = {
-  steps: { addToJobStep, addToPoolStep },
+  steps: { addToJobStep, addToPoolStep, leaveJobStep },
   undo: ['backup-job-takes'],
   privileges: [],
   byHand: coverByHand,
   changes({ want, vmids, job }, { given }) {
-    if (!want) return failAsUnlisted('leaving a backup job');
+    if (!want) return vmids.map(leaveBackupJobChange);
     const pool = given['poolid'];
     return vmids.map((vmid) => joinBackupJobChange({ vmid, job, pool }));
   },
@@ -251,14 +271,20 @@ export const JOIN_BACKUP_JOB = {
   },
 } satisfies Operation<'backup-job-takes'>;
 
+const ONLY_THE_JOB = 'only the job or the pool changes, and these belong to the cluster';
+const JOB_SKIPS = { lock: ONLY_THE_JOB, 'node-online': ONLY_THE_JOB };
+
+function leaveBackupJobChange(vmid: number): PlanChange {
+  return { kind: 'other', vmid, does: ['ends-backups'], countsAs: [disruptive('backup.remove')], skips: JOB_SKIPS };
+}
+
 function joinBackupJobChange(facts: FactsOf<'join-backup-job'>): PlanChange {
-  const reason = 'only the job or the pool changes, and these belong to the cluster';
   return {
     ...facts,
     kind: 'join-backup-job',
     does: [],
     may: WHEN_JOB_PRUNES,
     countsAs: [routine('backup.cover')],
-    skips: { lock: reason, 'node-online': reason },
+    skips: JOB_SKIPS,
   };
 }

@@ -6,6 +6,7 @@ import {
   createJobStep,
   jobRetentionStep,
   jobScheduleStep,
+  leaveJobStep,
   removeJobStep,
 } from '../../../src/core/operations/backup-jobs.ts';
 import { backupStep, deleteBackupStep, safetyBackupStep } from '../../../src/core/operations/backups.ts';
@@ -230,6 +231,7 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
   removeJobStep: [removeJobStep(job!, 'x')],
   jobScheduleStep: [jobScheduleStep(job!, '03:30')],
   jobRetentionStep: [jobRetentionStep(job!, 'keep-daily=7')],
+  leaveJobStep: [leaveJobStep(job!, [103])],
   addToJobStep: [addToJobStep(job!, [103])],
   addToPoolStep: [addToPoolStep(job!, 'web', [103, 200])],
   startStep: [startStep(ct, { undo: true }), startStep(vm)],

@@ -109,6 +109,7 @@ const more: Readonly<Record<string, Normal>> = {
   'backup add': [{ vmid: '110', storage: 'backups', keep: 'last 1' }, mayAll],
   'backup cover': [{ vmid: '110' }, mayAll],
   'backup cover, of several guests': [{}, mayAll],
+  'backup exclude': [{ vmid: '103' }, mayAll],
   'backup remove': [{ job: 'weekly' }, all(mayAll, withJobFromChat)],
   'backup retention': [{ job: 'nightly', keep: '3 daily' }, mayAll],
   'backup schedule': [{ job: 'nightly', schedule: '04:00' }, mayAll],

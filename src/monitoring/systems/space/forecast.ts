@@ -166,3 +166,9 @@ export function forecastFill(
   if (held && held.left <= 2 * TRENDS[postedTrend].horizon) return held;
   return undefined;
 }
+
+/** Gives the seconds until it is full at the pace of the last three days, however far off that is. It opens no alert. */
+export function timeLeftAtDailyPace(history: UsageHistory): number | 'never' | undefined {
+  const levels = levelsOf(history, TRENDS.days);
+  return levels && (forecastBy('days', levels, history)?.left ?? 'never');
+}

@@ -47,6 +47,7 @@ const TABLE: readonly Row[] = [
   // Backup jobs belong to the cluster.
   [['backup add', 'backup cover', 'backup retention', 'backup schedule'], [], ['quorum']],
   [['backup remove'], ['ends-backups'], ['quorum']],
+  [['backup exclude'], ['ends-backups'], ALL],
   [['backup delete'], ['deletes'], ['quorum', 'lock']],
   // Work inside a guest needs no quorum.
   [['service restart'], ['interrupts'], ['lock', 'node-online']],
