@@ -27,8 +27,11 @@ export function describeSplit(asked: string, otherSide: readonly string[]): stri
 export const SPLIT_DANGER =
   'Each side can change configs and start guests, also by HA. The same guest may then run twice, and the changes of one side are lost when they join.';
 
-export const END_SPLIT: Advice = {
-  id: 'end-split',
-  says: 'repair the network between the nodes, or switch one side off. Until then, start and change nothing.',
-  needs: [],
-};
+/** Once HA has started a guest on both sides, the other side must not rejoin until its changes are kept. */
+export const adviceToEndSplit = (otherSide: readonly string[]) =>
+  ({
+    id: 'end-split',
+    says: 'repair the network between the nodes, or switch one side off. Until then, start and change nothing.',
+    needs: otherSide,
+    otherwise: `Switch ${otherSide.join(', ')} off.`,
+  }) satisfies Advice;

@@ -1,6 +1,6 @@
 import { worded } from '../../core/alerts/advice.ts';
 import { type DetectedNews, endFields, endsAs, type Observation } from '../../core/alerts/news.ts';
-import { END_SPLIT, SPLIT_DANGER, SPLIT_KEY } from '../../core/cluster/split.ts';
+import { adviceToEndSplit, SPLIT_DANGER, SPLIT_KEY } from '../../core/cluster/split.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import type { Detector } from '../detection/detector.ts';
 import { readClusterStatus } from './ha/answers.ts';
@@ -57,7 +57,7 @@ function seePolledSide(memory: SplitMemory, { data, at }: Observation, cluster: 
   if (String(open?.nodes) === String(nodes)) return [];
   memory.open = { startedAt: open?.startedAt ?? at, nodes };
   const sides = [ownSide.toSorted().join(', '), otherSide.join(', ')].sort();
-  const lines = [SPLIT_DANGER, 'Bascule sees only one side. It still stops guests there, and ends SSH access.'];
+  const lines = [SPLIT_DANGER, 'Bascule sees only one side. There, it still stops guests and ends SSH access.'];
   return [
     {
       kind: 'cluster-split',
@@ -66,7 +66,11 @@ function seePolledSide(memory: SplitMemory, { data, at }: Observation, cluster: 
       phase: open ? 'goes-on' : 'opens',
       at,
       startedAt: memory.open.startedAt,
-      ...worded(`Cluster ${cluster} is SPLIT: ${sides.join(' and ')} each have quorum`, lines, END_SPLIT),
+      ...worded(
+        `Cluster ${cluster} is SPLIT: ${sides.join(' and ')} each have quorum`,
+        lines,
+        adviceToEndSplit(otherSide),
+      ),
       facts: { splitNodes: nodes },
     },
   ];

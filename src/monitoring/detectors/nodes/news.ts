@@ -25,9 +25,10 @@ export function reportNodeOutage(context: HaContext, name: string, node: NodeMem
   if (!isMaintenance) noteGuestsRecoveredByHand(context, name, outage);
   noteHaSwitchesOfOutage(context, name);
   followEndangeredJobs(context, name, outage.rescue);
-  const mustSoonStayOff = willHaveToStayOff(context, name, outage);
-  outage.stillDown = isMaintenance || outage.up ? [] : guestsLeftDown(context, name, outage);
   const isSplitOff = !isMaintenance && context.world.isSplitOff?.(name) === true;
+  // Its guests go on running, so joining again before HA starts them a second time is the best that can happen.
+  const mustSoonStayOff = !isSplitOff && willHaveToStayOff(context, name, outage);
+  outage.stillDown = isMaintenance || outage.up ? [] : guestsLeftDown(context, name, outage);
   if (isSplitOff) outage.wasSplitOff = true;
   const state = isSplitOff ? SPLIT_OFF : outageState(node, outage, context.at);
 
@@ -77,6 +78,7 @@ function summarizeOutage(node: NodeMemory, outage: NodeOutageMemory, state: stri
     listAll(outage.guests),
   ];
   if (outage.isOverdue) parts.push('overdue');
+  if (outage.restored) parts.push(`restored ${outage.restored.join()}`);
   if (mustSoonStayOff) parts.push('soon off');
   for (const { upAt } of outage.recovered ?? []) parts.push(upAt);
   return parts.join(' ');
