@@ -14,6 +14,7 @@ import { hasHistory, LAST_OF_FORMAT_8, unpackCommit } from '../compatibility/rel
 import { root as repository } from '../integration/manual/pages.ts';
 import { CAN_INSTALL_SERVICE, standInForSystemd } from '../src/cli/systemd/systemd-stand-ins.ts';
 import { BUNDLED_MAIN } from '../support/bundled-main.ts';
+import { IS_FULL_RUN } from '../support/setup/extent.ts';
 import { useRealTime } from '../support/setup/time.ts';
 import { openTempFolder } from '../support/temp-folder.ts';
 import { endAll, run } from '../system/clean-install.ts';
@@ -138,7 +139,8 @@ describe('with systemd', () => {
     expect(said).toMatch(/The disk of \/ has 700 MB free, and the upgrade needs 1\d{3} MB there/);
   });
 
-  test.skipIf(!hasHistory)(
+  // It starts the command line some sixty times.
+  anyTest.runIf(CAN_INSTALL_SERVICE && hasHistory && IS_FULL_RUN)(
     '0.14.0 comes back by the printed lines, before and after the migration, however often they are typed',
     async () => {
       const { at, read, put, type, writeConfig, slack } = await openClone();
@@ -196,7 +198,7 @@ describe('with systemd', () => {
       expect((await type(line)).said).toContain('is not the last backup');
       expect(await running()).toEqual([versionWithBuild(), STORE_FORMAT]);
     },
-    600_000,
+    1_800_000,
   );
 
   test('a service that runs from the clone keeps its libraries if npm cannot fetch the new ones', async () => {
