@@ -31,6 +31,8 @@ export function fileRestorePreview(plan: Plan<FileRestoreIntent>): PlanPreview {
   if (replaces) details.unshift(placement, NEEDS_RESTART);
   details.push(`An undo is possible for 24 hours, as long as the guest stays on ${node}.`);
   const lines = replaces ? [] : [placement, ...readerLines(intent)];
+  if (intent.log)
+    lines.push(`SQLite's log ${intent.log.path} is restored with it, both or neither. Stop the program first.`);
   const isFromArchive = intent.guid === undefined;
   // An archive cannot carry all that a snapshot has, and people must see that loss before they approve.
   if (isFromArchive) lines.push(`${intent.keeps}.`);
@@ -55,6 +57,7 @@ export function fileRestoreResult(plan: Plan<FileRestoreIntent>, run: RunRecord)
   const warnings = [...warningLines(intent), ...logs.map(({ says }) => says)];
   const lines = [...warnings];
   if (names && !intent.inPlace) lines.push(`The restored version is at ${names.restored}`, ...readerLines(intent));
+  if (intent.log) lines.push(`SQLite's log ${intent.log.path} was restored with it.`);
   if (intent.hidesCopies && (intent.replaces || !intent.inPlace)) lines.push(HIDDEN_COPY);
   lines.push(...loadedCopyWarnings(plan));
   if (intent.replaces) lines.push(NEEDS_RESTART);

@@ -18,7 +18,7 @@ export async function findRestoredOwner(
   readOtherVersions: () => Promise<FileVersions>,
   context: PlanContext,
 ): Promise<RestoredOwner> {
-  const known = approvedOwner(context) ?? (await unlessFailed(() => context.reader.backupFileOwner(source)));
+  const known = approvedOwner(source, context) ?? (await unlessFailed(() => context.reader.backupFileOwner(source)));
   if (known) return known;
   const other = (await readOtherVersions()).versions.find(({ type }) => type === 'file');
   if (!other) return { uid: 0, gid: 0, mode: 0o600, guess: 'root and 0600, so only root can read the file' };
@@ -28,11 +28,12 @@ export async function findRestoredOwner(
 }
 
 /** What was approved stays, whether or not the folder can be read a second time. */
-function approvedOwner({ previous }: PlanContext): RestoredOwner | undefined {
-  const call = previous?.steps[0]?.call;
-  if (!call || !isNodeCall(call) || call.archive?.kind !== 'backup' || !call.archive.file) return undefined;
+function approvedOwner({ pathBase64 }: BackupSource, { previous }: PlanContext): RestoredOwner | undefined {
+  const sources = previous?.steps.map(({ call }) => (isNodeCall(call) ? call.archive : undefined));
+  const source = sources?.find((one) => one?.kind === 'backup' && one.pathBase64 === pathBase64);
+  if (!previous || source?.kind !== 'backup' || !source.file) return undefined;
   const guess = 'guessedOwner' in previous.intent ? previous.intent.guessedOwner : undefined;
-  return { ...call.archive.file, guess: typeof guess === 'string' ? guess : undefined };
+  return { ...source.file, guess: typeof guess === 'string' ? guess : undefined };
 }
 
 export function guessedOwnerLines(guess: string | undefined): readonly string[] {

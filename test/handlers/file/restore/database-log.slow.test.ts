@@ -1,7 +1,7 @@
-import { cpSync, mkdirSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, onTestFinished, test } from 'vitest';
-import { OLD, openRestoreRequests } from '../files-world.ts';
+import { everything, OLD, openRestoreRequests } from '../files-world.ts';
 
 const [FOLDER, DATABASE] = ['/opt/app', '/opt/app/app.db'];
 
@@ -39,26 +39,59 @@ test('a real database is not replaced under its log, and the button of the refus
   expect(rows()).toBe(1000);
 });
 
-test('with its log moved away the file comes back, then its own log, which an undo must not meet either', async () => {
-  const { world, live, asks, restore, ends, rows } = await openWipedDatabase();
-  const log = live(`${DATABASE}-wal`);
-  renameSync(log, `${log}.newer`);
-  const { id } = await restore(DATABASE, 'overwrite:yes');
-  await world.nina.clicks('Approve', id);
-  await ends(id);
-  expect(rows()).toBe(500);
-  const ownLog = await restore(`${DATABASE}-wal`);
-  expect(ownLog.card).toContain('fits only the database of its version');
-  await world.oscar.runsIt(ownLog.id);
-  await ends(ownLog.id);
-  expect(rows()).toBe(1000);
+/** What a program leaves behind that was killed, without the index of its log. */
+async function openKilledProgram() {
+  const site = await openWipedDatabase();
+  rmSync(site.live(`${DATABASE}-shm`));
+  return site;
+}
 
-  await world.oscar.says(`file undo id:${id}`);
-  await world.oscar.reads('lies beside it now', 'and ask again');
-  rmSync(log);
-  const undo = await asks(`file undo id:${id}`);
-  await world.oscar.runsIt(undo.id);
-  await ends(undo.id);
-  renameSync(`${log}.newer`, log);
+test.for(['a current log', 'none'])(
+  'with %s, one request brings all rows back, and its undo those from before',
+  async (log) => {
+    const { world, live, asks, restore, ends, rows } = await openKilledProgram();
+    if (log === 'none') rmSync(live(`${DATABASE}-wal`));
+    const before = everything(live(FOLDER));
+    const { id, card } = await restore(DATABASE, 'overwrite:yes');
+    await world.nina.clicks('Approve', id);
+    await ends(id);
+    expect(rows()).toBe(1000);
+    expect(card).toContain('both or neither');
+
+    writeFileSync(live(`${DATABASE}-shm`), '');
+    await world.oscar.says(`file undo id:${id}`);
+    await world.oscar.reads('A program has opened the restored database');
+    rmSync(live(`${DATABASE}-shm`));
+    const undo = await asks(`file undo id:${id}`);
+    await world.oscar.runsIt(undo.id);
+    await ends(undo.id);
+
+    expect(everything(live(FOLDER))).toMatchObject(before);
+    expect(rows()).toBe(log === 'none' ? 1000 : 10);
+    expect(existsSync(live(`${DATABASE}-wal`))).toBe(log !== 'none');
+  },
+);
+
+test('if the log fails after the database was replaced, the database is put back', async () => {
+  const { world, live, saved, restore, rows } = await openKilledProgram();
+  const before = everything(live(FOLDER));
+  const write = world.store.writeStep.bind(world.store);
+  world.store.writeStep = (row, audit) => {
+    if (row.name === 'restore-log') rmSync(saved(`${DATABASE}-wal`), { force: true });
+    return write(row, audit);
+  };
+  await world.nina.clicks('Approve', (await restore(DATABASE, 'overwrite:yes')).id);
+  await world.becomes('failed');
+  expect(everything(live(FOLDER))).toMatchObject(before);
   expect(rows()).toBe(10);
+});
+
+test('the versions name a snapshot in which only the log differs, and its button restores both', async () => {
+  const { world, live, saved, ends, rows } = await openKilledProgram();
+  cpSync(saved(DATABASE), live(DATABASE), { preserveTimestamps: true });
+  await world.oscar.says(`file versions 103 ${DATABASE}`);
+  await world.oscar.clicks(`Replace with ${OLD}`, 'the database holds other data there');
+  await world.nina.clicks('Approve', DATABASE);
+  await ends((await world.request('file restore')).id);
+  expect(rows()).toBe(1000);
 });

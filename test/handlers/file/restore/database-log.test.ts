@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
+import { fail } from '../../../../src/core/failure.ts';
 import type { FilePath } from '../../../../src/core/node-program/nodes.ts';
+import type { NodeCall } from '../../../../src/core/plans/plan.ts';
 import { silent } from '../../../support/commands/outcomes.ts';
 import {
   LIVE,
@@ -43,22 +45,48 @@ const SAVED = `incomplete without SQLite's log ${PATH}-wal`;
 const fromDump = { backups: [VZDUMP], typed: { from: VZDUMP_NAME } };
 const backupFiles = { [onServer(24).volid]: { [PATH]: { text: 'x'.repeat(512) }, [`${PATH}-wal`]: { text: 'log' } } };
 
+const stepsOf = async (scenario: Scenario) =>
+  (await planRestore(scenario)).steps.map(({ call, undo }) => {
+    const { path, run } = (call as NodeCall<'file.restore'>).args;
+    return [path, run, (undo![0]!.call as NodeCall<'file.undo'>).args.run].join(' ');
+  });
+const BOTH = [`${PATH} {run} {run}`, `${PATH}-wal {run}-log {run}-log`];
+
+test.each<[string, Scenario]>([
+  ['a snapshot', logIn(['old'])],
+  ['a snapshot that must be opened', logIn(['old'], { listing: { unopened: [unopened('old', 5)] } })],
+  ['a replica', logIn(['ovh3:old'], { typed: { from: 'ovh3:old' } })],
+  ['a vzdump file', logIn([VZDUMP.volid], fromDump)],
+  ['a Backup Server', logIn([], { backups: [onServer(24)], world: { backupFiles }, typed: { from: pbsName(24) } })],
+  ['a snapshot, in place of a log that no program has open', logIn(['live', 'old'])],
+])('a database comes with its log from %s, and each can be undone', async (_, scenario) => {
+  expect(await stepsOf(scenario)).toEqual(BOTH);
+});
+
 test.each<[string, Scenario, string]>([
-  ['a current log beside a copy', logIn(['live'], { typed: { overwrite: 'no' } }), `${PATH}-wal lies beside it now`],
-  ['a log in the snapshot', logIn(['old']), SAVED],
-  ['a log in a snapshot that must be opened', logIn(['old'], { listing: { unopened: [unopened('old', 5)] } }), SAVED],
-  ['a log in the replica', logIn(['ovh3:old'], { typed: { from: 'ovh3:old' } }), SAVED],
-  ['a log in the vzdump file', logIn([VZDUMP.volid], fromDump), SAVED],
-  [
-    'a log on the Backup Server',
-    logIn([], { backups: [onServer(24)], world: { backupFiles }, typed: { from: pbsName(24) } }),
-    SAVED,
-  ],
-  ['a log that a copy would lack', logIn(['old'], { typed: { overwrite: 'no' } }), SAVED],
-])('the plan names %s, and offers the folder', async (_, scenario, says) => {
+  ['a current log', logIn(['live'], { typed: { overwrite: 'no' } }), `${PATH}-wal lies beside it now`],
+  ['the log that it would lack', logIn(['old'], { typed: { overwrite: 'no' } }), SAVED],
+])('the plan of a copy names %s, and offers the folder', async (_, scenario, says) => {
   expect(await dangerOf(scenario)).toMatchObject({
     says: expect.stringContaining(says),
-    offers: [{ command: 'file restore', options: { path: '/srv/app', from: 'old', ...scenario.typed } }],
+    offers: [{ command: 'file restore', options: { path: '/srv/app', from: 'old', overwrite: 'no' } }],
+  });
+});
+
+test('a log that a program may have open is not replaced', async () => {
+  const versions = async (_node: string, _vmid: number, path: FilePath) =>
+    listingOf('path' in path && path.path.endsWith('-journal') ? [] : [LIVE, old(PAGE)]);
+  for (const scenario of [logIn([], { nodes: { versions } }), logIn(['live', 'old'], {}, '-journal')])
+    await expect(planRestore(scenario)).rejects.toThrow('lies beside it now');
+});
+
+test('if the node would refuse the log, the database is not replaced either', async () => {
+  const full = { what: '', why: 'the volume is full', next: '' };
+  const dryRun = async ({ args }: NodeCall) =>
+    'run' in args && args.run !== '{run}' ? fail('conflict', full) : ({} as never);
+  await expect(planRestore(logIn(['old'], { nodes: { dryRun } }))).rejects.toMatchObject({
+    message: expect.stringContaining('That log cannot be restored: the volume is full'),
+    offers: [{ label: 'Restore the whole folder' }],
   });
 });
 
@@ -76,16 +104,13 @@ test('a database without a log has no such danger, and one that could not be che
   expect((await dangerOf(logIn([], { nodes: { versions } })))?.says).toContain('could not be checked');
 });
 
-test('where the folder cannot be restored, the files come back one by one', async () => {
+test('where the folder cannot be restored, as in a VM, the log comes along, and a current one is moved away', async () => {
   const inVm = withBackup({ ...VM, entry: PAGE });
   const opened = await inVm.reader!.openVmBackup!('', '', '');
   const find = (path: string) => opened.find(path.replace(/-wal$/, ''));
   const vm = logIn([], { ...inVm, reader: { openVmBackup: async () => ({ ...opened, find }) } });
   for (const scenario of [vm, logIn(['old'], mounted({ mountpoint: '/srv/app' }))])
-    expect(await dangerOf(scenario)).toMatchObject({
-      says: expect.stringMatching(/Then move .* and then its log/),
-      offers: [],
-    });
+    expect(await stepsOf(scenario)).toEqual(BOTH);
   await expect(planRestore(logIn(['live'], mounted({ mountpoint: '/srv/app' })))).rejects.toMatchObject({
     failure: { next: `stop its program first. Then move ${PATH}-wal away, and restore the file` },
     offers: [],

@@ -196,3 +196,19 @@ test('an agent that stops while the file is written fails the restore; one that 
   await world.oscar.reads(`Copy saved beside ${path}`);
   expect(readdirSync(now('/stops'))).toHaveLength(2);
 });
+
+test('a database is replaced and put back together with its log, and not at all if that is too large', async () => {
+  const [path, log] = [broken('/srv/notes.db'), broken('/srv/notes.db-wal')];
+  const line = `file restore 200 ${path} from:${from} overwrite:yes`;
+  await answers(line, 'both or neither');
+  await world.nina.clicks('Approve', path);
+  await world.oscar.reads(`Replaced: ${path} in VM 200`);
+  expect([text(path), text(log)]).toEqual(['good\n', 'good\n']);
+  await world.oscar.says(`file undo id:${(await world.request('file restore')).id}`);
+  await world.oscar.runsIt(`undo the restore of ${path}`);
+  await world.oscar.reads(`The restore of ${path}`, 'is undone');
+  expect([text(path), text(log)]).toEqual(['broken\n', 'broken\n']);
+
+  write(then(log), Buffer.alloc(MAX_VM_FILE_BYTES + 1));
+  await answers(line, 'That log cannot be restored', 'download both files');
+});
