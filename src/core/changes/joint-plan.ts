@@ -1,9 +1,11 @@
+import { MINUTE } from '../basics/time-units.ts';
 import type { Guest } from '../cluster/guests.ts';
 import type { ChangeCommand, CommandOptions, ParsedOptions, PlanContext } from '../commands/command.ts';
 import { Failed } from '../failure.ts';
 import type { PlanDangerCode } from '../plans/danger-codes.ts';
 import { joinMembers, membersOfPlan } from '../plans/members.ts';
 import { canonicalJson, isRecordWrite, type Plan } from '../plans/plan.ts';
+import { rebootAwaitedBy } from '../plans/power-results.ts';
 import type { PlanChange } from './change.ts';
 import type { PlanCheck } from './check.ts';
 import { makeCheckedPlan } from './checked-plan.ts';
@@ -65,10 +67,14 @@ export async function makeJointPlan(
     ),
     guests: plans.flatMap(({ guests = [] }) => guests),
     also: plans.flatMap(({ also = [] }) => also),
-    expectedSeconds: plans.reduce((total, plan) => total + expectedSecondsOf(plan), 0),
+    expectedSeconds: plans.reduce((total, plan) => total + expectedSecondsOf(plan), awaitedBootSeconds(plans)),
     ...joinMembers(plans),
   };
 }
+
+/** This is a guess on the slow side. Nobody waits for the boot of the last VM. */
+const awaitedBootSeconds = (plans: readonly Plan[]): number =>
+  plans.slice(0, -1).filter(({ steps }) => steps.some(rebootAwaitedBy)).length * 3 * MINUTE;
 
 type Outcome = PlannedGuest | RefusedGuest;
 

@@ -1,4 +1,4 @@
-import type { Plan } from './plan.ts';
+import type { Plan, PlannedStep } from './plan.ts';
 import type { StepRecord } from './request.ts';
 
 /** What the row of a start, shutdown or reboot keeps as its `result`. */
@@ -14,6 +14,14 @@ export type PowerResult = {
 };
 
 export const BOOT_WAIT_MINUTES = 5;
+/** A wait in vain stops the other reboots, and Windows installs its updates while it boots. */
+export const BOOT_WAIT_BEFORE_NEXT_MINUTES = 10;
+
+/** Returns the VM that the step reboots, if its guest agent is expected to answer afterwards. */
+export function rebootAwaitedBy({ probe, awaitsAgentOf: vmid }: PlannedStep) {
+  const isReboot = probe.kind === 'guest-task' && probe.task === 'qmreboot';
+  return isReboot && vmid !== undefined ? { node: probe.node, vmid } : undefined;
+}
 
 export const powerResultOf = (row: StepRecord | undefined): PowerResult => (row?.result ?? {}) as PowerResult;
 

@@ -19,6 +19,9 @@ export type BootResult = { readonly agent: SignOfBoot };
 /** Proxmox's words for an agent that does not answer. Any other error says nothing about the agent. */
 export const SILENT_AGENT = /guest agent is not running|'guest-[\w-]+' failed - got timeout/i;
 
+/** The agent itself says this, of a command that its settings forbid. */
+const BLOCKED_QUESTION = /guest-[\w-]+ has been disabled/;
+
 const SIGN_BY_STATE: Readonly<Record<AgentState, SignOfBoot>> = {
   ok: 'answers',
   forbidden: 'answers',
@@ -36,7 +39,7 @@ export async function askGuestAgent(
   question: string,
 ): Promise<SignOfBoot> {
   const { status, error = '' } = await observe(agentEndpoint(node, vmid, question));
-  if (status === 200) return 'answers';
+  if (status === 200 || BLOCKED_QUESTION.test(error)) return 'answers';
   if (status !== AGENT_SKIPPED && status !== 403) return SILENT_AGENT.test(error) ? 'silent' : 'unknown';
   const byApi = status === 403 ? 'refused' : 'skipped';
   if (!program?.has(node)) return byApi;

@@ -1,6 +1,7 @@
 import type { CardText } from '../../core/chat/card.ts';
 import { lengthOfLines } from '../../core/chat/card-limits.ts';
 import type { Plan } from '../../core/plans/plan.ts';
+import { BOOT_WAIT_BEFORE_NEXT_MINUTES, rebootAwaitedBy } from '../../core/plans/power-results.ts';
 import { cardTextAsString } from '../../core/text/card-text.ts';
 import { fillSlots, nameGuests, numberGuests, sayOnce } from '../../core/text/say-once.ts';
 import { triesEveryGuest } from '../../runs/locks.ts';
@@ -56,6 +57,10 @@ export function joinContents(
   const goTogether = members.some(({ plan }) => plan.recovery && plan.recovery.source !== 'shared');
   const how = goTogether ? 'Several at a time, by their start order.' : 'One after the other, in this order.';
   const heading = members.length > 1 ? [`${how} ${onFailure}`] : [];
+  if (joint.steps.slice(0, -1).some(rebootAwaitedBy))
+    heading.push(
+      `After a VM with a guest agent, the next waits up to ${BOOT_WAIT_BEFORE_NEXT_MINUTES} minutes for its answer.`,
+    );
   const rows = members.flatMap(({ row }) => row ?? []);
   const hasRows = rows.length === members.length;
   const showsRows = hasRows && rows.length <= MOST_OWN_ROWS;

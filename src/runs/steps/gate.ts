@@ -24,7 +24,7 @@ interface GateTools {
  * Waits until the gate of a step is open, or somebody stops the run. Resolves why the step must not begin, if its time
  * is up. Nothing is written meanwhile, so a bot that is restarted looks again.
  */
-export async function waitAtGate({ gate }: PlannedStep, tools: GateTools): Promise<string | undefined> {
+export async function waitAtGate({ gate }: Pick<PlannedStep, 'gate'>, tools: GateTools): Promise<string | undefined> {
   if (!gate) return undefined;
   const { clock, journal, signal } = tools;
   const giveUpAt = clock.now() + toMs(gate.seconds);

@@ -45,5 +45,28 @@ test('a reboot of several VMs awaits each agent, and asks it what monitoring ask
   world.clock.passes(300_000);
   await expect.poll(() => card(id)).toMatch(/1 with WARNINGS.*VM 299[^\n]*not confirmed/s);
   const asked = world.simulator.requests.flatMap(({ path }) => /(200|299)\/agent\/.*/.exec(path)?.[0] ?? []);
-  expect(new Set(asked)).toEqual(new Set(['200/agent/get-fsinfo', '299/agent/info']));
+  expect(new Set(asked)).toEqual(new Set(['200/agent/get-fsinfo', '200/agent/info', '299/agent/info']));
+});
+
+test('a VM that does not boot stops the other reboots after ten minutes, and the card offers to go on', async () => {
+  const { world, begins, card, ends, approves } = await openRuns({ watch: true });
+  const { guests } = world.simulator.world.state;
+  for (const vmid of [298, 299])
+    guests.set(vmid, { ...world.guest(200)!, vmid, config: { ...world.guest(200)!.config, name: `dc${vmid}` } });
+  await monitorAgents(world, 200, 298, 299);
+  world.guest(200)!.hangsAtBoot = true;
+  const rebooted = () => world.writes().flatMap((write) => /(\d+)\/status\/reboot/.exec(write)?.[1] ?? []);
+  const id = await begins('reboot 200,298,299');
+  await expect.poll(() => card(id)).toContain('the guest agent of VM 200 does not answer');
+  world.clock.passes(600_000);
+  expect(await ends(id)).toMatchObject({ state: 'failed' });
+  await expect.poll(() => card(id)).toMatch(/Not begun: 298 dc298, 299 dc299.*boot was not confirmed/s);
+
+  expect(rebooted()).toEqual(['200']);
+
+  await world.oscar.clicks('Go on with the rest', id);
+  const rest = await world.becomes('waiting');
+  await world.oscar.reads(rest.id, 'the next waits up to 10 minutes');
+  expect(await ends(await approves(rest.id))).toMatchObject({ state: 'done' });
+  expect(rebooted()).toEqual(['200', '298', '299']);
 });
