@@ -1,3 +1,3 @@
-import { recoverCommand } from '../guest/recover/command.ts';
+import { recoverWithWayBack } from '../guest/recover/with-way-back.ts';
 
-export const ctRecover = recoverCommand('lxc');
+export const ctRecover = recoverWithWayBack('lxc');

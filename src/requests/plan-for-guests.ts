@@ -22,7 +22,7 @@ export async function planForGuests(
   const terms = context.previous?.members ? plannedVmids(context.previous).map(String) : values['vmid'];
   if (!command.severalGuests || !Array.isArray(terms)) return makeCheckedPlan(command, values, context, checks);
   context.everything.readAhead?.();
-  const members = (await findSelectedGuests(terms, context.reader)).map((guest) => {
+  const members = (await findSelectedGuests(terms, context.reader, command)).map((guest) => {
     const own = registry.commands.get(commandForKind(command.name, guest.type));
     if (!own || !('plan' in own)) throw new Error(`${command.name} has no twin for ${guest.type}`);
     return { command: own, values: { ...values, vmid: String(guest.vmid) }, guest };

@@ -153,6 +153,13 @@ export const GUESTS = {
       'Somebody marks it as checked.',
     ],
   ],
+  'old-disks-kept': [
+    [
+      'A node is back, and has the old disks of guests that were restored meanwhile. This mentions nobody.',
+      'warning',
+      'Those disks are deleted.',
+    ],
+  ],
   'guest-beside-copy': [
     [
       'A restored copy runs connected, and its original may start when its node returns.',

@@ -42,7 +42,7 @@ import {
  * back-to-disks.ts one whose node is up but lacks its disks.
  */
 
-type RecoverOptions = {
+export type RecoverOptions = {
   readonly vmid: CommandOption<string>;
   readonly seen: CommandOption<string | undefined>;
   readonly target: CommandOption<string | undefined>;

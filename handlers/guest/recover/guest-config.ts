@@ -11,7 +11,7 @@ import { addNodeInterfaces } from '../placement/vlans.ts';
 /** The node program on another node reads the configuration of a guest whose own node is off. */
 
 /** Raw lines come one by one, as `lxc0`, `lxc1` … */
-export function setupOfLostGuest({ config }: LostGuest): GuestSetup {
+export function setupOfLostGuest({ config }: Pick<LostGuest, 'config'>): GuestSetup {
   const raw = Object.entries(config).filter(([key]) => /^lxc\d+$/.test(key));
   return parseGuestSetup({ ...config, lxc: raw.map(([, line]) => line).join('\n') });
 }

@@ -4,6 +4,7 @@ import {
   type PlanBody,
   type PlanContext,
 } from '../../../src/core/commands/command.ts';
+import { findGuestOrDestroyed } from '../../../src/core/commands/guest-selection.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { POWER_GUEST } from '../../../src/core/operations/guest/power.ts';
 import { RESTORE_GUEST } from '../../../src/core/operations/guest/restore.ts';
@@ -11,7 +12,6 @@ import { PRIVILEGES_IF_REPLICATED } from '../../../src/core/operations/privilege
 import type { GuestType } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import * as options from '../../options/index.ts';
-import { findGuestOrDestroyed } from '../list-and-show.ts';
 import { withMissingJob, withMissingJobLine } from './backup-jobs.ts';
 import { restoredCopyPreview, restoredCopyResult } from './copy-cards.ts';
 import { overwriteProgress, restoredButNotStartedCard } from './early-ends.ts';
@@ -19,6 +19,8 @@ import { restoreInPlacePreview, restoreInPlaceResult } from './in-place-cards.ts
 import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
 import { planRestoreAsCopy } from './plan-copy.ts';
 import { planRestoreInPlace } from './plan-in-place.ts';
+import { withOldDisksKept } from './set-aside.ts';
+import { assertMayBeInList, withRoomForAll } from './several-guests.ts';
 
 /** Defines `ct restore` and `vm restore`. A copy is planned in `plan-copy.ts`, and `overwrite:yes` in `plan-in-place.ts`. */
 
@@ -68,6 +70,8 @@ export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeComma
     privileges: [...RESTORE_GUEST.privileges, ...POWER_GUEST.privileges, ...PRIVILEGES_IF_REPLICATED],
     findsDestroyed: true,
     screensRefusals: true,
+    severalGuests: true,
+    atSetTime: false,
     // A restore that replaces the guest is destructive, by `countsAs` in src/core/operations/guest/restore.ts.
     risk: 'disruptive',
     version: 1,
@@ -80,8 +84,12 @@ export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeComma
           why: `confirm:${confirm} is not its number`,
           next: `type its number again: confirm:${guest.vmid}`,
         });
-      const planRestore = overwrite ? planRestoreInPlace : planRestoreAsCopy;
-      return withMissingJob(await planRestore(guest, { ...wanted, gone }, context), context);
+      if (context.joint) assertMayBeInList(guest, gone, overwrite);
+      const request = { ...wanted, gone };
+      if (!overwrite) return withMissingJob(await planRestoreAsCopy(guest, request, context), context);
+      let plan = await planRestoreInPlace(guest, request, context);
+      if (gone) plan = await withOldDisksKept(await withRoomForAll(plan, guest, context), guest, context);
+      return withMissingJob(plan, context);
     },
     preview: ({ intent, ...plan }) => {
       if (isCopyIntent(intent)) return restoredCopyPreview({ ...plan, intent });

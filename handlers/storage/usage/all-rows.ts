@@ -1,7 +1,9 @@
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { StorageUse } from '../../../src/core/cluster/guest-settings.ts';
+import { findKeptDisks, type KeptDisks } from '../../../src/core/cluster/kept-disks.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { mayBeDisk } from '../../../src/core/pve/content-types.ts';
+import { readSetAside } from '../../../src/core/store/set-aside.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { backupUsage } from './backups.ts';
@@ -21,6 +23,7 @@ export async function readUsageRows(
   ]);
   const now = toSeconds(clock.now());
   const files = volumes.filter((volume) => volume.content !== 'backup' && !mayBeDisk(volume));
+  let kept: Promise<readonly KeptDisks[]> | undefined;
   let use: Promise<StorageUse> | undefined;
   const scan: StorageScan = {
     node,
@@ -28,6 +31,7 @@ export async function readUsageRows(
     guests,
     jobs,
     context,
+    readKept: () => (kept ??= readKeptDisks({ node, storage }, context)),
     readUse: () => (use ??= readStorageUse({ node, storage }, context)),
   };
   const disks = Map.groupBy(volumes.filter(mayBeDisk), ({ vmid }) => vmid);
@@ -49,4 +53,12 @@ async function readStorageUse({ node, storage }: NodeStorage, { reader }: ReadCo
   const read = await attempt(() => reader.storageUse(node, storage));
   if ('failed' in read) return { users: new Map(), unknown: read.failed };
   return read.value;
+}
+
+async function readKeptDisks({ node, storage }: NodeStorage, { kept, reader }: ReadContext) {
+  const records = await readSetAside(kept, reader.name);
+  return findKeptDisks(
+    records.filter((record) => record.node === node || storage.shared),
+    reader,
+  );
 }

@@ -1,5 +1,6 @@
 import { DAY } from '../../../src/core/basics/time-units.ts';
 import type { StoredVolume } from '../../../src/core/cluster/guest-settings.ts';
+import { isGuestDestroyed } from '../../../src/core/store/set-aside.ts';
 import { countOf, formatAge } from '../../../src/core/text/format.ts';
 import { OWNER_NOTES } from '../../backup/inventory/owners.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
@@ -50,7 +51,7 @@ async function describeOwner(vmid: number | undefined, { context, guests, storag
   if (vmid === undefined) return 'unknown guests';
   const owner = guests.find((guest) => guest.vmid === vmid);
   if (owner) return `${vmid} ${owner.name}`;
-  const isGone = answerOf(await attempt(() => context.reader.vmidFree(vmid)));
+  const isGone = answerOf(await attempt(() => isGuestDestroyed(vmid, context)));
   if (!isGone) return `${vmid}`;
   if (storage.shared) return `${vmid}, which is not in this cluster`;
   return `${vmid}, which no longer exists`;

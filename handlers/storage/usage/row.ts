@@ -1,6 +1,7 @@
 import type { CommandOffer } from '../../../src/core/chat/card.ts';
 import type { Guest, ReplicationJob, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { StorageUse, StoredVolume } from '../../../src/core/cluster/guest-settings.ts';
+import type { KeptDisks } from '../../../src/core/cluster/kept-disks.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 
 /** One row of `storage space`: something that uses space. */
@@ -29,6 +30,8 @@ export interface StorageScan extends NodeStorage {
   readonly context: ReadContext;
   /** It reads many configurations, so it is asked only before a disk is offered. */
   readUse(): Promise<StorageUse>;
+  /** The disks on this storage that recoveries have kept. They are never offered. */
+  readKept(): Promise<readonly KeptDisks[]>;
 }
 
 export const totalVolumeSize = (volumes: readonly StoredVolume[]): number =>

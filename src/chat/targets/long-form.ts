@@ -128,7 +128,9 @@ async function chooseLongLine(line: ShortLine, reader: Names): Promise<LongLine>
   } catch (error) {
     if (!(error instanceof Failed) || error.failure.kind !== 'not-found') throw error;
     // A guest that was destroyed can still be restored, and its backups say of which kind it was.
-    const destroyed = verb === 'restore' && (await reader.findDestroyedGuest(target, undefined, line.options['node']));
+    // One whose config is set aside can be put back on its node.
+    const mayBeMissing = verb === 'restore' || (verb === 'recover' && line.options['target'] !== undefined);
+    const destroyed = mayBeMissing && (await reader.findDestroyedGuest(target, undefined, line.options['node']));
     if (destroyed) return lineForGuest(line, destroyed);
     const nodeNames = hasCommandFor('node', line) ? nodes.map(({ name }) => name) : [];
     const nearNode = findClosestMatch(target.toLowerCase(), nodeNames);

@@ -30,7 +30,7 @@ export async function selectGuests(
 ): Promise<ParsedCommand> {
   assertFewEnough(typed, new Set(typedTerms).size);
   const { parsed, terms } = await withoutNodes(typed, typedTerms, reader);
-  const guests = await findSelectedGuests(terms, reader);
+  const guests = await findSelectedGuests(terms, reader, parsed.command);
   assertFewEnough(parsed, guests.length);
   if (guests.length > 1) assertOptionsSuitSeveral(parsed);
   if (!parsed.command.shortFor) assertOfOwnKind(parsed, guests);

@@ -1,5 +1,5 @@
 import type { Guest, VisibleCluster } from '../cluster/cluster.ts';
-import { fail } from '../failure.ts';
+import { Failed, fail } from '../failure.ts';
 import { hasPrivilegeOnPath } from '../pve/token-privileges.ts';
 import { findClosestMatch } from '../text/closest-match.ts';
 import { listFirstNames } from '../text/format.ts';
@@ -47,12 +47,17 @@ export function guestsInGroup(guests: readonly Guest[], { kind, name }: GuestGro
 }
 
 /** Finds each guest once, in the order of the terms. Throws Failed for a term that matches none. */
-export async function findSelectedGuests(terms: readonly string[], reader: VisibleCluster): Promise<readonly Guest[]> {
+export async function findSelectedGuests(
+  terms: readonly string[],
+  reader: VisibleCluster,
+  { findsDestroyed }: { readonly findsDestroyed?: true } = {},
+): Promise<readonly Guest[]> {
+  const findOne = async (term: string) =>
+    findsDestroyed ? (await findGuestOrDestroyed({ reader }, term)).guest : reader.findGuest(term);
   const found = new Map<number, Guest>();
   for (const term of terms) {
     const group = readGuestGroup(term);
-    for (const guest of group ? await findGroup(group, reader) : [await reader.findGuest(term)])
-      found.set(guest.vmid, guest);
+    for (const guest of group ? await findGroup(group, reader) : [await findOne(term)]) found.set(guest.vmid, guest);
   }
   return [...found.values()];
 }
@@ -89,3 +94,23 @@ export function adviceForEmptyGroup({ kind, name }: GuestGroup, guests: readonly
 /** `ct reboot` is `vm reboot` for a VM. A command such as `snapshot create` serves both kinds. */
 export const commandForKind = (command: string, type: Guest['type']): string =>
   command.replace(/^(?:ct|vm) /, type === 'lxc' ? 'ct ' : 'vm ');
+
+/**
+ * Finds a guest that exists, or one that was destroyed and has backups. Only a person who may restore the latter finds
+ * it.
+ */
+export async function findGuestOrDestroyed(
+  { reader }: { readonly reader: VisibleCluster },
+  wanted: string,
+  type?: Guest['type'],
+  node?: string,
+): Promise<{ readonly guest: Guest; readonly gone: boolean }> {
+  try {
+    return { guest: await reader.findGuest(wanted, type), gone: false };
+  } catch (error) {
+    if (!(error instanceof Failed) || error.failure.kind !== 'not-found') throw error;
+    const guest = await reader.findDestroyedGuest(wanted, type, node);
+    if (guest) return { guest, gone: true };
+    throw error;
+  }
+}

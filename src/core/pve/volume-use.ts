@@ -139,3 +139,7 @@ function listsAllGuests(rights: ReadonlyMap<string, ReadonlySet<string>>): boole
   if (!inherited?.has('VM.Audit')) return false;
   return [...rights].every(([path, privileges]) => !path.startsWith('/vms/') || privileges.has('VM.Audit'));
 }
+
+/** A linked clone is written with or without its base. */
+export const isSameVolume = (volid: string, other: string): boolean =>
+  volid.split(':')[0] === other.split(':')[0] && volumeName(volid) === volumeName(other);

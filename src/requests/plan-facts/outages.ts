@@ -1,6 +1,8 @@
 import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
+import { hasTrait } from '../../core/alerts/news-kinds.ts';
 import type { NodeOutage } from '../../core/commands/command.ts';
 import type { Store } from '../../core/store/store.ts';
+import { nodeOfAlertKey } from '../../incidents/kinds.ts';
 import { lastOutageOfNode } from '../../incidents/outage.ts';
 
 /**
@@ -25,4 +27,17 @@ export async function readNodeOutage(
   const fencedAt = current?.fencedAt;
   if (fencedAt !== undefined && fencedAt > aliveAt) return { aliveAt, fencedAt };
   return { aliveAt };
+}
+
+/** Finds the node whose open alert has had this guest among those that are down with it. */
+export async function findOutageOfGuest(store: Pick<Store, 'incidents'>, cluster: string, vmid: number) {
+  for (const { key, news } of await store.incidents({ cluster, states: ['open'] })) {
+    const node = nodeOfAlertKey(key);
+    const aliveAt = lastOutageOfNode(news)?.aliveAt;
+    const wasThere = news.some(
+      ({ kind, guests }) => hasTrait(kind, 'nodeAway') && guests?.some((guest) => guest.vmid === vmid),
+    );
+    if (node !== undefined && aliveAt && wasThere) return { node, aliveAt };
+  }
+  return undefined;
 }

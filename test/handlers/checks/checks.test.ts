@@ -217,6 +217,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'room-for-all': `start ${MOVES} ${SIZES} onboot no-onboot tags address recover resize-disk back-up
     job-add job-run job-enable job-disable job-remove`,
   'ha-state': `start shutdown reboot ${MOVES} replace destroy rollback ${OTHERS}`,
+  'kept-disks': 'destroy replace remove-disk',
   'kept-off': `start ${MOVES} recover create ${RESTORES} job-add job-run job-enable ${HA_STAYS} ha-remove rule-set
     rule-remove node-reboot node-shutdown node-return maintenance-on maintenance-off download`,
   'leaves-gateway': `${MOVES} recover restore restore-vm`,

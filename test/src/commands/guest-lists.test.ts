@@ -63,14 +63,14 @@ test.each([
   ['destroy 101,102', 'can destroy data'],
   ['destroy tag:old', 'can destroy data'],
   ['snapshot rollback pool:x before', 'can destroy data'],
-  ['restore 101,102', 'one at a time'],
+  ['rename 101,102 web', 'one at a time'],
   ['stop tag:db', 'one at a time'],
 ])('%s is refused: %s', (line, why) => {
   expect(() => read(line)).toThrow(why);
 });
 
 test('only these commands take several guests', () => {
-  const verbs = ['start', 'shutdown', 'reboot', 'migrate', 'resize', 'recover'].flatMap((verb) => [
+  const verbs = ['start', 'shutdown', 'reboot', 'migrate', 'resize', 'recover', 'restore'].flatMap((verb) => [
     `ct ${verb}`,
     `vm ${verb}`,
   ]);

@@ -50,6 +50,7 @@ export function setAsideOf(
     volumes: volids,
     until,
     isNumberHeld: true,
+    mayGoHome: true,
   };
 }
 

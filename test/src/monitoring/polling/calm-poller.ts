@@ -38,6 +38,7 @@ export function watching(nodes: number, instead: Record<string, unknown> = {}) {
       store: {
         saveMonitoring,
         loadMonitoring: async () => undefined,
+        keptRecords: async () => [],
         incidents: async () => [],
         markNewsTaken: async () => undefined,
         setting: async () => undefined,

@@ -76,6 +76,7 @@ async function runs(
     ]),
     store: {
       loadMonitoring: async () => undefined,
+      keptRecords: async () => [],
       incidents: async () => [],
       saveMonitoring: async (_: string, stored: StoredMonitoring) => void kept.push(structuredClone(stored)),
       markNewsTaken: async () => undefined,

@@ -106,6 +106,7 @@ function monitor({ ignore = [] as string[], watch = {} } = {}) {
     kubernetes: new Map([['off', kubernetes]]),
     store: {
       loadMonitoring: async () => stored && JSON.parse(JSON.stringify({ ...stored, untaken: [] })),
+      keptRecords: async () => [],
       incidents: async () => [],
       async saveMonitoring(_: string, saved: StoredMonitoring) {
         stored = saved;

@@ -1,0 +1,78 @@
+import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
+import type { Guest } from '../../../src/core/cluster/cluster.ts';
+import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { formatBytes } from '../../../src/core/text/format.ts';
+import type { InPlaceIntent } from './intent.ts';
+import { leavesTooLittleRoom } from './storage.ts';
+
+/** `restore` takes a list only of guests whose numbers are free, as on a host that was installed anew. It destroys nothing. */
+
+export function assertMayBeInList(guest: Guest, gone: boolean, overwrite: boolean | undefined): void {
+  const what = `${guestLabel(guest)} was not restored`;
+  if (!gone)
+    fail('conflict', {
+      what,
+      why: 'A list takes only guests whose numbers are free, and this one exists',
+      next: 'leave it out, and restore it by itself',
+    });
+  if (!overwrite)
+    fail('bad-input', {
+      what,
+      why: 'A list brings guests back under their old numbers, and makes no copies',
+      next: 'add overwrite:yes',
+    });
+}
+
+interface Claim {
+  readonly place: string;
+  /** The least that it needs, and the most to which its disks may grow. */
+  readonly least: number;
+  readonly most: number;
+}
+
+/** Each guest fits by itself. Only those that no longer fit beside the earlier ones are refused. */
+export async function withRoomForAll(
+  plan: PlanBody<InPlaceIntent>,
+  guest: Guest,
+  { everything, joint }: PlanContext,
+): Promise<PlanBody<InPlaceIntent>> {
+  if (!joint) return plan;
+  const { backup, node } = plan.intent;
+  const [archived, storages, { found }] = await Promise.all([
+    everything.backupGuest(node, backup),
+    everything.storages(node),
+    everything.backups({ vmid: guest.vmid, node }),
+  ]);
+  const disks = archived.disks.filter(({ storage }) => storage !== undefined);
+  const given = changesOfPlan(plan).find((change) => change.kind === 'create')?.given['storage'];
+  const storage = storages.find(({ id }) => id === (given ?? disks[0]?.storage));
+  if (storage?.free === undefined) return plan;
+  const own: Claim = {
+    place: storage.shared ? storage.id : `${storage.id} of ${node}`,
+    least: found.find(({ volid }) => volid === backup)?.size ?? 0,
+    most: disks.reduce((sum, { size }) => sum + size, 0),
+  };
+  const free = `${own.place} has ${formatBytes(storage.free)} free`;
+  let most = 0;
+  await joint.inTurn<Claim>(async (earlier) => {
+    const claims = [...earlier.filter(({ place }) => place === own.place), own];
+    const least = claims.reduce((sum, claim) => sum + claim.least, 0);
+    most = claims.reduce((sum, claim) => sum + claim.most, 0);
+    if (!leavesTooLittleRoom(storage, least)) return own;
+    return fail('conflict', {
+      what: `${guestLabel(guest)} was not restored`,
+      why: `Together the guests need at least ${formatBytes(least)}, and ${free}`,
+      next: 'ask for fewer guests, free space there, or choose another storage: or node:',
+    });
+  });
+  const { risks = [] } = plan;
+  if (most <= storage.free || risks.some(({ code }) => code === 'may-not-fit')) return plan;
+  const tight: PlanDanger = {
+    code: 'may-not-fit',
+    says: `Together the restored disks may outgrow their storage: ${free}.`,
+  };
+  return { ...plan, risks: [...risks, tight] };
+}

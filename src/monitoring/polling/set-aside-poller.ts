@@ -1,0 +1,70 @@
+import type { Observation } from '../../core/alerts/news.ts';
+import { MINUTE, toSeconds } from '../../core/basics/time-units.ts';
+import type { ClusterConnection } from '../../core/cluster/cluster.ts';
+import { findKeptDisks } from '../../core/cluster/kept-disks.ts';
+import type { KeptRecord } from '../../core/store/kept-records.ts';
+import { readRecentlySetAside, readSetAside, SET_ASIDE_RECORDS, setAsideKey } from '../../core/store/set-aside.ts';
+import { memoryOf } from '../all-detectors/detector-list.ts';
+import type { DetectorMemory } from '../all-detectors/index.ts';
+import { KEPT_DISKS_ENDPOINT, keptDisksDetector } from '../conditions/kept-disks.ts';
+import type { PollerParts } from './poller-types.ts';
+
+const LIST_DISKS_EVERY = 5 * MINUTE;
+
+/** Tells monitoring of the configs that were set aside: which numbers they hold, and which of their disks are left. */
+export class SetAsidePoller {
+  readonly #connection: ClusterConnection;
+  readonly #parts: PollerParts;
+  readonly #see: (answer: Observation) => Promise<void>;
+  /** It is undefined while the store cannot be read. */
+  #entries: readonly KeptRecord[] | undefined;
+  readonly #kept = { entries: async () => this.#entries ?? [] };
+  #last: { readonly situation: string; readonly at: number } | undefined;
+
+  constructor(connection: ClusterConnection, parts: PollerParts, see: (answer: Observation) => Promise<void>) {
+    this.#connection = connection;
+    this.#parts = parts;
+    this.#see = see;
+  }
+
+  /** This comes before the guests are listed, since a record is written before its number becomes free. */
+  async readHeldNumbers({ cluster, world }: DetectorMemory): Promise<void> {
+    const { store, clock, log } = this.#parts;
+    try {
+      this.#entries = await store.keptRecords(SET_ASIDE_RECORDS);
+      const records = (await readRecentlySetAside(this.#kept, cluster, clock.now())).toSorted(
+        (a, b) => a.writtenAt - b.writtenAt,
+      );
+      const held = records.map(({ vmid, node, isNumberHeld, writtenAt }) => [
+        vmid,
+        { node, ...(!isNumberHeld && { releasedAt: toSeconds(writtenAt) }) },
+      ]);
+      if (held.length > 0) world.held = Object.fromEntries(held);
+      else delete world.held;
+    } catch (error) {
+      // Monitoring goes on without the store, with what it knew.
+      this.#entries = undefined;
+      log.warn({ cluster, error: String(error) }, 'the records of configs that are set aside could not be read');
+    }
+  }
+
+  /** Lists the disks at once when a record, its guest or its node has changed, and otherwise now and then. */
+  async pollKeptDisks(nodes: Readonly<Record<string, boolean>>, { cluster, parts, world }: DetectorMemory) {
+    if (!this.#entries) return;
+    const { gone, open } = memoryOf(parts, keptDisksDetector);
+    const all = await readSetAside(this.#kept, cluster);
+    const records = all.filter((record) => !gone.includes(setAsideKey(record)));
+    if (records.length === 0 && Object.keys(open).length === 0) return;
+    const at = toSeconds(this.#parts.clock.now());
+    const situation = JSON.stringify(
+      records.map((record) => [record, nodes[record.node], world.guests[record.vmid]?.node]),
+    );
+    if (situation === this.#last?.situation && Math.abs(at - this.#last.at) < LIST_DISKS_EVERY) return;
+    const found = await findKeptDisks(records, this.#connection.reader());
+    // A node that has just returned needs a moment to list its storages.
+    const isSettled = found.every(({ aside, isUnchecked }) => !isUnchecked || !nodes[aside.node]);
+    this.#last = { situation, at: isSettled ? at : at - LIST_DISKS_EVERY + MINUTE };
+    const data = { found, keys: all.map(setAsideKey) };
+    await this.#see({ cluster, at, via: 'bascule', endpoint: KEPT_DISKS_ENDPOINT, status: 200, data });
+  }
+}

@@ -1,0 +1,23 @@
+import { test } from 'vitest';
+import { keptDisksCheck } from '../../../handlers/checks/kept-disks.ts';
+import { around, disks, guest } from '../../support/commands/scenario.ts';
+import { keeping, OLD_DISK, setAside } from '../../support/commands/set-aside.ts';
+import { expectFindings, NOTHING, note, type Row, risk } from './findings.ts';
+import { destroy, ROOT_DISK, removeDisk, replace, UNUSED_DISK } from './sample-changes.ts';
+
+const kept = (parts = {}) => around({ kept: keeping([setAside(parts)]) });
+const rescanned = disks(103, { rootfs: ROOT_DISK, unused0: UNUSED_DISK, unused1: OLD_DISK });
+const DELETED = [risk('deletes-lost-changes', 103, 'This deletes', OLD_DISK)];
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['a destroy names the old disk that a rescan has taken in', destroy(), DELETED, kept(), rescanned],
+  ['so does the overwrite of a container', replace({ vmid: 103 }), DELETED, kept(), rescanned],
+  ['the overwrite of a VM names it as staying', replace({ vmid: 103 }), [note(OLD_DISK, 'stays')], kept(), rescanned, guest(103, { type: 'qemu' })],
+  ['the removal of that disk names it', removeDisk({ disk: 'unused1', volid: OLD_DISK }), DELETED, kept(), rescanned],
+  ['the removal of another unused disk does not', removeDisk(), NOTHING, kept(), rescanned],
+  ['a disk that the config does not name is not deleted', destroy(), NOTHING, kept()],
+  ['a present disk that has the name of an old one is not the old one', destroy(), NOTHING, kept({ volumes: [ROOT_DISK] }), rescanned],
+  ['the record of another cluster does not count', destroy(), NOTHING, kept({ cluster: 'other' }), rescanned],
+  ['nor that of another guest', destroy(), NOTHING, kept({ vmid: 110 }), rescanned],
+])('%s', (_, ...row) => expectFindings(keptDisksCheck, ...row));
