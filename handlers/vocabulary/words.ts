@@ -105,6 +105,8 @@ export const OPTION_WORDS: Vocabulary['options'] = {
   nameserver: { kind: 'address', labels: 'dns nameservers' },
   balloon: { kind: 'size', labels: 'ballooning' },
   vlan: { kind: 'number' },
+  // `delete the backup of wiki` must never be read as destroying wiki.
+  'destroy backup': { kind: 'explicit' },
   // In a sentence, these words mostly mean cores, the start at boot, and rules.
   cpu: { kind: 'explicit' },
   startup: { kind: 'explicit' },

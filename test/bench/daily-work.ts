@@ -2,7 +2,10 @@ import { connectProxmox } from '../../adapters/proxmox/index.ts';
 import { lastNightOf } from '../../adapters/simulator/cluster/demo-past.ts';
 import { demoWorld, type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { configSchema } from '../../src/config/schema.ts';
+import { DAY, toMs } from '../../src/core/basics/time-units.ts';
 import { systemClock } from '../../src/core/clock.ts';
+import { formatStamp } from '../../src/core/plans/plan.ts';
+import { snapshotEndLine } from '../../src/core/pve/snapshot-end.ts';
 import { UNLIMITED } from '../support/fakes/no-rate-limits.ts';
 import { ALICE } from './bots.ts';
 import { inProcessWith } from './in-process.ts';
@@ -12,7 +15,7 @@ import { type Row, table } from './table.ts';
 
 /**
  * The commands that look at every guest, among 35 and 350 on three nodes. Each guest has a backup, and two in seven have
- * the tag and a snapshot. By itself, it takes another size and lines: `node test/bench/daily-work.ts 2000 "backup list"`.
+ * the tag and two snapshots. By itself, it takes another size and lines: `node test/bench/daily-work.ts 2000 "backup list"`.
  */
 
 /** With the title that each must answer with. */
@@ -23,6 +26,14 @@ const LINES: Readonly<Record<string, RegExp>> = {
   'console 300': /^Console of/,
   'snapshot list': /^\d+ snapshots of \d+ guests: /,
   'snapshot delete tag:windows prepatch': /^Approval needed: delete snapshot prepatch of \d+ guests/,
+  'snapshot list tag:windows': /^\d+ snapshots of \d+ guests: tag/,
+  'snapshot create tag:windows v2 for:3d': /^Confirmation needed: create snapshot v2 of \d+ guests/,
+  'snapshot extend tag:windows prepatch for:7d': /^Confirmation needed: keep snapshot prepatch of \d+ guests/,
+  'snapshot delete older:14d': /^Approval needed: delete the snapshots older than 14 d of \d+ guests/,
+  'backup server': /^Backup Server .*: storage pbs/,
+  'backup exclude 303': /^Approval needed: take VM 303 guest3 out of/,
+  'destroy 302': /^Approval needed: destroy VM 302/,
+  'destroy 302 backup:yes': /^Approval needed: destroy VM 302/,
   'backup list': /^Backups OK, \d+ guests/,
 };
 const ROUNDS = 5;
@@ -36,6 +47,7 @@ async function openSite(count: number): Promise<Simulator> {
     name: `guest${n}`,
     kind: n % 7 === 6 ? ('lxc' as const) : ('qemu' as const),
     disk: 1,
+    running: n !== 2,
     tags: n % 7 < 2 ? 'windows' : 'linux',
   }));
   const backupJobs = [
@@ -43,7 +55,10 @@ async function openSite(count: number): Promise<Simulator> {
   ];
   const nodes = demo.nodes.slice(0, 3);
   const world = { ...demo, nodes, guests, replication: [], ha: [], haRules: [], backupJobs };
-  const simulator = await startSimulator({ pve: '9.2', world, taskMs: 1 });
+  const simulator = await startSimulator({ pve: '9.2', world, taskMs: 1, pbs: true });
+  // So the token changes backup jobs itself, and the site needs no SSH.
+  for (const ugid of ['bascule@pve', TOKEN])
+    for (const path of ['/', '/storage']) simulator.grant(ugid, path, 'Administrator');
   // A backup that is older than its VM would be opened, since it may be an earlier guest's.
   for (const { config } of simulator.world.state.guests.values())
     if (config['meta']) config['meta'] = 'creation-qemu=10.0.2,ctime=1700000000';
@@ -54,12 +69,15 @@ async function openSite(count: number): Promise<Simulator> {
     tls: { fingerprints: [simulator.fingerprint] },
   };
   const { writer, close } = connectProxmox({ name: 'firm', ...access, clock: systemClock });
+  const description = snapshotEndLine(formatStamp(systemClock.now() + toMs(3 * DAY)));
   const snapshots = guests
     .filter(({ tags }) => tags === 'windows')
     .map(async ({ kind, node, vmid }) => {
       const path = `/nodes/${node}/${kind}/${vmid}/snapshot`;
-      const { upid = '' } = await writer.send({ method: 'POST', path, params: { snapname: 'prepatch' } });
+      const { upid = '' } = await writer.send({ method: 'POST', path, params: { snapname: 'prepatch', description } });
       await writer.followTask(upid);
+      const { snapshots: own } = simulator.world.guest(vmid)!;
+      own.unshift({ ...own[0]!, name: 'forgotten', description: '', snaptime: own[0]!.snaptime - 30 * DAY });
     });
   await Promise.all(snapshots);
   await close();

@@ -1,4 +1,5 @@
 import { maxBackupAge } from '../../../src/core/backups/backup-verdict.ts';
+import { keepsItsBackup } from '../../../src/core/backups/kept-backups.ts';
 import { backupShortfalls, type Shortfall } from '../../../src/core/backups/shortfalls.ts';
 import {
   backupClaim,
@@ -48,6 +49,8 @@ export async function judgeBackupsLeft(
 ): Promise<CheckFindings> {
   const change = changes.find(({ kind }) => ['destroy', 'rollback', 'replace', 'delete-backup'].includes(kind));
   if (!change) return {};
+  // Such a destroy relies on no older backup: its own is checked before anything is deleted.
+  if (change.kind === 'destroy' && context.plan.steps.some(keepsItsBackup)) return {};
   // These are needed last, and asked for now so that they cost no round trip of their own.
   void awaitLater(readExclusions(guest, context.everything));
   const detail = await context.reader.guestDetail(guest);

@@ -9,14 +9,17 @@ import { readExclusions } from '../backups.ts';
  * Every backup of a container leaves out the `exclude-path` of its node's vzdump.conf, and no parameter overrides that
  * (pve-manager 9.2, source). That of a job does not apply to the safety backup.
  */
-export async function assertNoExcludedData(guest: GuestDetail, context: PlanContext): Promise<void> {
+export async function assertNoExcludedData(
+  guest: GuestDetail,
+  context: PlanContext,
+  orElse = 'restore a copy: leave overwrite: out',
+): Promise<void> {
   const { ofNode } = (await readExclusions(guest, context.everything)) ?? {};
   if (!ofNode) return;
   const { node } = guest;
-  const orCopy = 'restore a copy: leave overwrite: out';
   if ('failed' in ofNode) {
     const why = `Which folders the backups on ${node} leave out could not be read: ${ofNode.failed}`;
-    return throwRefusal('conflict', { why, next: `ask again when ${node} answers, or ${orCopy}` });
+    return throwRefusal('conflict', { why, next: `ask again when ${node} answers, or ${orElse}` });
   }
   const found = await Promise.all(ofNode.value.map((pattern) => describeExcludedData(pattern, guest, context)));
   const atStake = found.filter((text) => text !== undefined);
@@ -24,7 +27,7 @@ export async function assertNoExcludedData(guest: GuestDetail, context: PlanCont
   const line = asCode(`exclude-path: ${ofNode.value.join(' ')}`);
   throwRefusal('conflict', {
     why: `No backup on ${node} holds ${atStake.join(', ')}, and Proxmox would delete that`,
-    next: cardText`remove the line ${line} from /etc/vzdump.conf on ${node} until the restore is done, or ${orCopy}`,
+    next: cardText`remove the line ${line} from /etc/vzdump.conf on ${node} until this is done, or ${orElse}`,
   });
 }
 

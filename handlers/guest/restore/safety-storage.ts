@@ -1,3 +1,4 @@
+import { isOwnBackup } from '../../../src/core/backups/backup-owner.ts';
 import { describeLostChunks, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import type { Backup, BackupJob, GuestDetail, Storage, Volume } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
@@ -5,6 +6,7 @@ import { Failed, throwRefusal } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
 import { hasTrait } from '../../../src/core/pve/storage-types.ts';
 import { hasPrivilegeOnPath } from '../../../src/core/pve/token-privileges.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { whyNotEncrypted } from '../../backup/destination/encryption.ts';
 import { assertMayProtect, assertRoomForBackup, listStoredBackups } from '../../backup/destination/storage.ts';
@@ -22,8 +24,10 @@ export interface SafetyRequest {
   readonly guest: GuestDetail;
   /** The disks that the backup must hold. */
   readonly disks: readonly Volume[];
-  /** The backup to restore. */
-  readonly source: Backup;
+  /** The backup to restore. The last backup before a destroy has none. */
+  readonly source?: Backup;
+  /** What people can do without this backup, if it is not to restore a copy. */
+  readonly orElse?: string;
   /** The guest's backup jobs. */
   readonly jobs: readonly BackupJob[];
   /** The storage of the plan that was approved. */
@@ -42,7 +46,7 @@ const RESTORE_A_COPY = 'restore a copy: leave overwrite: out';
 const SPARE_STAYS_FREE = 1 / 5;
 
 export async function chooseSafetyStorage(request: SafetyRequest, context: PlanContext): Promise<SafetyStorage> {
-  const { guest, disks, source, jobs, approved } = request;
+  const { guest, disks, source, jobs, approved, orElse = RESTORE_A_COPY } = request;
   const { everything, reader } = context;
   const [storages, { backups }, withLostChunks = []] = await Promise.all([
     everything.storages(guest.node),
@@ -50,7 +54,7 @@ export async function chooseSafetyStorage(request: SafetyRequest, context: PlanC
     everything.storagesWithLostChunks?.(),
   ]);
   const enabledFirst = jobs.toSorted((a, b) => Number(b.enabled) - Number(a.enabled));
-  const usual = [...enabledFirst.map(({ storage }) => storage), source.storage];
+  const usual = [...enabledFirst, ...(source ? [source] : backups.filter(isOwnBackup))].map(({ storage }) => storage);
   const candidates = [...new Set([approved, ...usual, ...storages.map(({ id }) => id)])]
     .flatMap((id) => storages.filter((storage) => storage.id === id))
     .filter((storage) => storage.active && takesBackups(storage) && !withLostChunks.includes(storage.id));
@@ -58,7 +62,7 @@ export async function chooseSafetyStorage(request: SafetyRequest, context: PlanC
   const soundFirst = candidates.toSorted((a, b) => Number(isDoubtful(a)) - Number(isDoubtful(b)));
 
   // A new backup takes over the chunks that the datastore already lists, so unnoticed damage in the source is in both.
-  const isUnread = disks.length > 0 && source.verified !== 'ok' && source.readAt === undefined;
+  const isUnread = source && disks.length > 0 && source.verified !== 'ok' && source.readAt === undefined;
   const unreadOn = storages.find(({ id, type }) => isUnread && id === source.storage && type === 'pbs');
 
   const unfit = new Map<string, Failed>();
@@ -66,7 +70,7 @@ export async function chooseSafetyStorage(request: SafetyRequest, context: PlanC
     if (unreadOn && (await mayShareDatastore(storage, unreadOn, context))) continue;
     try {
       const why = await whyNotEncrypted(storage, { backups, jobs }, context);
-      if (why) throwRefusal('conflict', { why, next: RESTORE_A_COPY });
+      if (why) throwRefusal('conflict', { why, next: orElse });
       if (unreadOn || !usual.includes(storage.id)) await assertIsSpare(storage, request, context);
       return {
         id: storage.id,
@@ -79,19 +83,24 @@ export async function chooseSafetyStorage(request: SafetyRequest, context: PlanC
       unfit.set(storage.id, error);
     }
   }
-  if (unreadOn) refuseUnreadSource(request, [...unfit.values()]);
+  if (source && unreadOn) refuseUnreadSource(guest, source, [...unfit.values()]);
   const [ofUsual] = usual.flatMap((id) => unfit.get(id ?? '') ?? []);
   if (ofUsual) throw ofUsual;
+  if (!source) return refuseWithoutStorage(guest, [...unfit.values()], withLostChunks, orElse);
   return throwRefusal('conflict', {
     why: `${describeLostChunks(source.storage)} So the safety backup would be no way back`,
     next: `${RESTORE_A_COPY}. Or verify all backups there, back up again, and verify once more. Only then delete those that fail, and run garbage collection`,
   });
 }
 
-async function assertTakesBackup(storage: Storage, { guest }: SafetyRequest, context: PlanContext) {
+async function assertTakesBackup(
+  storage: Storage,
+  { guest, orElse = RESTORE_A_COPY }: SafetyRequest,
+  context: PlanContext,
+) {
   const stored = await listStoredBackups(guest.vmid, guest.node, storage, context);
   await assertMayProtect(guest, stored, storage, context);
-  const next = `free space there, or ${RESTORE_A_COPY}`;
+  const next = `free space there, or ${orElse}`;
   return assertRoomForBackup(storage, newestUsableBackup(stored), guest.node, next);
 }
 
@@ -109,10 +118,14 @@ async function mayShareDatastore(storage: Storage, other: Storage, { everything 
   return storage.total === other.total;
 }
 
-async function assertIsSpare(listed: Storage, { guest, disks }: SafetyRequest, context: PlanContext) {
+async function assertIsSpare(
+  listed: Storage,
+  { guest, disks, orElse = RESTORE_A_COPY }: SafetyRequest,
+  context: PlanContext,
+) {
   const { everything } = context;
   const { id } = listed;
-  const refuse = (why: string) => throwRefusal('conflict', { why, next: RESTORE_A_COPY });
+  const refuse = (why: string) => throwRefusal('conflict', { why, next: orElse });
   if (!hasPrivilegeOnPath(await everything.permissions(), `/storage/${id}`, 'Datastore.AllocateSpace'))
     refuse(`The bot’s token may not write to ${id}`);
   // Only a storage that is named as needed is asked for the space that is really available.
@@ -141,7 +154,22 @@ async function mayLieOnRootDisk(storage: Storage, node: string, { everything }: 
   return isAbout(total, rootTotal) || isAbout(free, rootTotal - rootUsed);
 }
 
-function refuseUnreadSource({ guest, source }: SafetyRequest, unfit: readonly Failed[]): never {
+/** A storage on which a person has made a backup of the guest is no spare one any more. */
+function refuseWithoutStorage(
+  guest: GuestDetail,
+  unfit: readonly Failed[],
+  damaged: readonly string[],
+  orElse: string,
+) {
+  const reasons = [...damaged.map((id) => `${id} has lost chunks`), ...unfit.map(({ why }) => why)];
+  const backUp = commandText('backup run', { vmid: guest.vmid, storage: '…' });
+  return throwRefusal('conflict', {
+    why: `No storage that answers on ${guest.node} can take the backup${reasons.length > 0 ? `: ${reasons.join('; ')}` : ''}`,
+    next: cardText`choose one by making a backup there, with ${backUp}, and ask again. Or ${orElse}`,
+  });
+}
+
+function refuseUnreadSource(guest: GuestDetail, source: Backup, unfit: readonly Failed[]): never {
   const reasons = unfit.map((error) => error.why).join('; ');
   const why = `The backup has passed no verification or test, and a safety backup on ${source.storage} would share its chunks: if one is damaged, neither brings the guest back. No other storage can take the safety backup${reasons ? `: ${reasons}` : ''}`;
   return throwRefusal('conflict', { why, ...waysToProve(guest, source) });

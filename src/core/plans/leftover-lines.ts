@@ -36,7 +36,7 @@ export function describeWhatStays({ stays }: PlannedStep, { result }: StoredStep
   if (typeof result === 'string') return stays.replaceAll('{made}', () => result);
   // The line is stored when the run ends, so it says nothing of a protection that may change later.
   const kept = keptBackupIn({ result });
-  return kept && `The safety backup ${kept.volid}.`;
+  return kept && `${stays.slice(0, stays.indexOf('{made}'))}${kept.volid}.`;
 }
 
 /** Describes what earlier steps made, such as the backup that brings back what a later step may have destroyed. */

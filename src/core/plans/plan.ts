@@ -323,7 +323,7 @@ export interface PlannedStep<E extends Effect = Effect> {
    * The step begins only once all these probes are true. If they are not within that time, the run ends. A gate only
    * waits: whether the step is safe is for the checks to say, which run after it.
    */
-  readonly gate?: { readonly probes: readonly Probe[]; readonly seconds: number };
+  readonly gate?: { readonly probes: readonly Probe[]; readonly seconds: number; readonly pauseSeconds?: number };
   /** The step is left out if the result of that earlier step has `false` under the key `reports`. */
   readonly onlyIf?: { readonly step: string; readonly reports: string };
 }

@@ -6,7 +6,7 @@ import { formatDuration } from '../../core/text/format.ts';
 import { throwIfInterrupted } from '../abort-signal.ts';
 import type { RunJournal } from './journal.ts';
 
-const PAUSE_MS = 2000;
+const PAUSE_SECONDS = 2;
 /** A card drops a line that comes too soon after the last, and loses its line when it is drawn anew. */
 const REPEAT_LINE_MS = 30_000;
 
@@ -45,7 +45,7 @@ export async function waitAtGate({ gate }: Pick<PlannedStep, 'gate'>, tools: Gat
       shown = { evidence, at: clock.now() };
       await tools.onWait(`waiting: ${evidence}`);
     }
-    await clock.wait(PAUSE_MS, signal);
+    await clock.wait(toMs(gate.pauseSeconds ?? PAUSE_SECONDS), signal);
     throwIfInterrupted(signal);
   }
 }

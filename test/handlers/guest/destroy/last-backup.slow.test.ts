@@ -1,0 +1,46 @@
+import { expect, test } from 'vitest';
+import { MINUTE, toMs } from '../../../../src/core/basics/time-units.ts';
+import type { World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
+
+/** CT 115 is stopped, and the Backup Server needs ten minutes to verify its last backup. */
+async function destroyingWhileVerified(): Promise<World> {
+  const world = await openTestWorld({ simulator: { pbs: true } });
+  const { backups, world: cluster } = world.simulator;
+  Object.assign(cluster.state.storages.get('pbs')!, { verifiesNewFor: 10 * MINUTE });
+  cluster.state.backupJobs.clear();
+  backups.add(115, { storage: 'pbs' });
+  await world.alice.says('destroy 115 backup:yes');
+  await world.alice.confirms('115');
+  await world.oscar.clicks('Approve', 'DESTROY CT 115');
+  await world.alice.reads('is not protected yet');
+  expect(world.guest(115)).toBeDefined();
+  return world;
+}
+
+const lastBackup = (world: World) => world.simulator.backups.of(115).at(-1)!;
+
+function passes(world: World, seconds: number): void {
+  world.tasks.passes(toMs(seconds));
+  world.clock.passes(toMs(seconds));
+}
+
+test('a destroy waits until its last backup is verified and protected, also over a restart', async () => {
+  const world = await destroyingWhileVerified();
+  await world.restart(() => passes(world, 2 * MINUTE));
+  passes(world, 9 * MINUTE);
+  await expect.poll(() => lastBackup(world).protected).toBe(true);
+  passes(world, MINUTE);
+  await world.becomes('done', 'ct destroy');
+  await world.alice.reads('is destroyed', `Its last backup is ${lastBackup(world).volid}`);
+  expect(world.guest(115)).toBeUndefined();
+});
+
+test('a guest stays if its last backup fails its verification', async () => {
+  const world = await destroyingWhileVerified();
+  world.simulator.backups.damage(lastBackup(world).volid);
+  passes(world, 11 * MINUTE);
+  await world.becomes('failed', 'ct destroy');
+  await world.alice.reads('not done', 'has FAILED its verification');
+  expect(world.guest(115)).toBeDefined();
+});
