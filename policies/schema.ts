@@ -81,6 +81,7 @@ export const BUILT_IN_ACTIONS: readonly SchemaAction[] = [
   { action: 'vm.resize', risk: 'routine', on: ANY_RESOURCE },
   { action: 'snapshot.create', risk: 'routine', on: ANY_RESOURCE },
   { action: 'snapshot.delete', risk: 'disruptive', on: ANY_RESOURCE },
+  { action: 'snapshot.rollback', risk: 'destructive', on: ANY_RESOURCE },
   { action: 'file.undo', risk: 'routine', on: ANY_RESOURCE },
   { action: 'ct.reboot', risk: 'disruptive', on: ANY_RESOURCE },
   { action: 'vm.reboot', risk: 'disruptive', on: ANY_RESOURCE },

@@ -33,7 +33,7 @@ export const LIMITS: Vocabulary['limits'] = [
   limit('NEW|DELETE pool', cardText`Bascule does not create or delete pools. In Proxmox: Datacenter → Permissions → Pools. ${asCode('{root}set')} moves a guest into or out of one.`),
   limit('dns|nameserver|searchdomain !create|new|SHOW', cardText`Bascule changes only the DNS settings of containers, with ${asCode('{root}set')}. For a node or VM, use Proxmox.`),
   limit('start|stop {unit}, start|stop service|systemctl', cardText`Bascule does not start or stop services. ${asCode('{root}service restart')} restarts one.`),
-  limit('DELETE|exclude from job, off|disable|pause BACKUP', 'Bascule does not pause a backup job, or take a guest out of one. In Proxmox: Datacenter → Backup.'),
+  limit('off|disable|pause BACKUP', cardText`Bascule does not pause a backup job. In Proxmox: Datacenter → Backup. ${asCode('{root}backup exclude GUEST')} takes one guest out of its jobs.`),
   limit('passthrough|gpu|usb|pci', 'Bascule does not pass devices to guests. In Proxmox: the guest → Hardware or Resources.'),
   limit('upload|push|scp, edit|write|DELETE {path} !LOST|RESTORE', 'Bascule shows and restores files, but does not upload, edit or delete them. Use your own ssh.'),
   limit('start|REBOOT|SHUTDOWN all|everything', NAME_THE_GUESTS),

@@ -1,7 +1,9 @@
-import type { Reading } from './readings.ts';
+import type { ParsedCommand } from '../parse.ts';
 import { isUnknown, namesSomething, type Word } from './words.ts';
 
 /** A reading may leave words out, but never the one that says what the line is about. */
+
+type Reading = ParsedCommand & { readonly unused: readonly Word[]; readonly isGuess?: boolean };
 
 const QUESTION_WORD = /^(?:what|whats|which|who|whos|whose|when|where|wheres|why)$/;
 /** A noun follows these. After `what` and `who` comes a verb. */

@@ -13,7 +13,7 @@ test('a missing right is told with the commands that need it, by the names that 
   expect(lack).toEqual({
     path: '/vms',
     privilege: 'VM.Snapshot',
-    commands: ['clone', 'snapshot create', 'snapshot delete', 'snapshot retention'],
+    commands: ['clone', 'snapshot create', 'snapshot delete', 'snapshot extend', 'snapshot retention'],
   });
 });
 
