@@ -1,17 +1,16 @@
 import { createHash } from 'node:crypto';
 import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { nodeProgram } from '../../adapters/ssh/agent/program.ts';
 import { endOfRun, losePve2, openUnpolledPair, runningOn, SAW, vm } from '../handlers/guest/recover/failed-node.ts';
 import type { World } from '../support/fakes/bot-world.ts';
 import { letTimePass } from '../support/fakes/small-site.ts';
 import { ed25519 } from '../support/platforms/github-keys.ts';
 import { openTempFolder } from '../support/temp-folder.ts';
-import { loadRelease } from './behaviour/commands/release.ts';
 import { installReleased } from './node-programs/install.ts';
-import { hasTodaysSource, programOf, releasedCommits, unpackCommit } from './released-commits.ts';
+import { hasTodaysSource, programOf, releasedCommits } from './released-commits.ts';
+import { startRelease } from './start-release.ts';
 
 /** A release runs first, with its own code and node program. Then today's bot takes over, and no node is updated. */
 
@@ -24,32 +23,6 @@ async function releasesToUpgrade() {
     if (chosen.length === 0) chosen.push(program);
   }
   return chosen;
-}
-
-/** Starts the bot of that commit on an empty store, with the world's config, Slack and cluster. */
-async function startRelease(commit: string, { config, slack, clock, logged }: World) {
-  const root = unpackCommit(commit);
-  onTestFinished(() => rmSync(root, { recursive: true }));
-  const release = await loadRelease(root);
-  const { createSlack } = await import(pathToFileURL(join(root, 'adapters/slack/index.ts')).href);
-  const { botToken, appToken, apiUrl } = slack;
-  const log = release.makeLog('warn', { write: (line) => logged.push(line) });
-  const store = await release.openStore(config.store);
-  const bot = release.assembleBot({
-    config,
-    store,
-    clock,
-    log,
-    wires: release.systemClock,
-    chats: [createSlack({ botToken, appToken, apiUrl, root: '/pve', log: () => {}, now: clock.now, editEveryMs: 20 })],
-    clusters: release.connectClusters(config, clock, log),
-    ssh: release.connectSsh(config, clock, log, release.systemClock),
-    schedules: [],
-    polls: 'by hand',
-    onBroken: (error) => logged.push(`BROKEN ${String(error)}`),
-  });
-  await bot.start();
-  return { bot, store };
 }
 
 /** A plan that has changed with the upgrade becomes a new request, which is approved in its turn. */

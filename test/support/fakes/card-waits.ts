@@ -1,4 +1,4 @@
-import { KINDS, type NewsKind } from '../../../src/core/alerts/news-kinds.ts';
+import { kindInfo, type NewsKind } from '../../../src/core/alerts/news-kinds.ts';
 import { NOT_ALLOWED } from '../../../src/core/text/common-words.ts';
 import type { FakeSlack } from '../platforms/slack.ts';
 import type { GiveUp } from './standstill.ts';
@@ -25,7 +25,7 @@ export const asksForDecision = (drawn: unknown): boolean => /\w\.(approve|deny)\
 export const waitsByWords = (reads: (...parts: string[]) => Promise<string>): Omit<CardWaits, 'seesRequest'> => ({
   seesRefusal: (...parts) => reads(NOT_ALLOWED, ...parts),
   seesRefusalOf: (what, ...parts) => reads(`${what} ${NOT_ALLOWED}`, ...parts),
-  seesAlert: (kind, subject, ...parts) => reads(`${KINDS[kind].label}: ${subject}`, ...parts),
+  seesAlert: (kind, subject, ...parts) => reads(`${kindInfo(kind).label}: ${subject}`, ...parts),
 });
 
 interface Watcher {
