@@ -1,3 +1,4 @@
+import { BACKUP_TEST } from '../../src/core/backups/restore-tests/verdict.ts';
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -78,6 +79,8 @@ export function dangersOrRefusal(
   return fail(lacksRight ? 'no-privilege' : 'conflict', {
     what,
     why: against.map(({ why }) => why).join('\n'),
-    next: against.find(({ next }) => next)?.next ?? 'choose another node',
+    next:
+      against.find(({ next }) => next)?.next ??
+      (context.plan.command === BACKUP_TEST ? 'mend that on the node' : 'choose another node'),
   });
 }

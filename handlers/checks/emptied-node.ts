@@ -1,3 +1,4 @@
+import { BACKUP_TEST } from '../../src/core/backups/restore-tests/verdict.ts';
 import type { ChangeOf, PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { CardText } from '../../src/core/chat/card.ts';
@@ -31,7 +32,8 @@ export const emptiedNodeCheck = defineCheck({
       // The only replica may lie there, and the guest is down until it is recovered.
       if (recovered.has(change.vmid))
         return [{ code: 'emptied-node', says: `${found.why}. Make sure that it stays on.`, vmid: change.vmid }];
-      return throwRefusal('conflict', { why: found.why, next: adviceFor(change, found) });
+      const next = context.plan.command === BACKUP_TEST ? found.next : adviceFor(change, found);
+      return throwRefusal('conflict', { why: found.why, next });
     });
     return { risks };
   },

@@ -2,7 +2,9 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import { disruptive, routine } from '../../src/core/changes/guest-actions.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { configAtNextStart } from '../../src/core/cluster/guest-settings.ts';
+import { throwRefusal } from '../../src/core/failure.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
+import { isTestCopy } from '../../src/core/pve/copy-notes.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { listAtMost } from '../../src/core/text/format.ts';
 import { checkCanBeCreatedOn } from '../guest/placement/new-guest.ts';
@@ -29,6 +31,12 @@ async function inspectGuest({ guest, values }: ResizedGuest, context: CheckConte
   const [settings, nodes] = await Promise.all([context.everything.settings(guest), context.everything.nodes()]);
   const config = configAtNextStart(settings);
   const changes = settingChangesOf(values, config, guest.type);
+  const connects = changes.some(({ name, to }) => name === 'network' && to === '1');
+  if (connects && isTestCopy({ description: config['description'] ?? '' }))
+    throwRefusal('conflict', {
+      why: `${context.label(guest)} is the copy of a backup test, and has the addresses of its original`,
+      next: 'restore the original’s backup as a copy, which gets its own',
+    });
   const found = dangersOfSettings(changes, { config, otherNodes: nodes.filter(({ name }) => name !== guest.node) });
   const replugged = changes.find(({ name }) => name === 'bridge' || name === 'vlan');
   if (replugged) found.push(...(await linkDangers(guest, values[replugged.key] ?? '', context)));

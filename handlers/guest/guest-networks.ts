@@ -81,6 +81,8 @@ export async function readNetworksAtOnce(
     const config = configs.get(guest.vmid);
     if (config?.type !== guest.type) continue;
     const { networks, onboot } = parseGuestSetup(config.now);
+    // Only its notes, which the API tells, say whether this is the copy of a backup test.
+    if (config.copyOf !== undefined && networks.some(({ ip, ip6, linkDown }) => linkDown && (ip || ip6))) continue;
     const told: NetworkedGuest = {
       ...guest,
       name: guest.name || (config.now['hostname'] ?? config.now['name'] ?? ''),

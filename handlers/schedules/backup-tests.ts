@@ -1,28 +1,25 @@
-import { DateTime } from 'luxon';
 import { isOwnBackup } from '../../src/core/backups/backup-owner.ts';
-import { secondsForTest } from '../../src/core/backups/restore-tests/duration.ts';
 import {
   isRecordOf,
   scheduleMemorySchema,
   type TestRecord,
   type TestRefusal,
 } from '../../src/core/backups/restore-tests/records.ts';
-import { BACKUP_TEST, TEST_SCHEDULE } from '../../src/core/backups/restore-tests/verdict.ts';
+import { BACKUP_TEST, copyOfTest, TEST_SCHEDULE } from '../../src/core/backups/restore-tests/verdict.ts';
 import { mayBeIntactBackup } from '../../src/core/backups/usable-backups.ts';
-import { toMs } from '../../src/core/basics/time-units.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { fail, unlessFailed } from '../../src/core/failure.ts';
 import { OPEN_REQUEST_STATES, RUNNABLE_STATES } from '../../src/core/plans/request.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
-import { formatAge } from '../../src/core/text/format.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
 import { type BackupInventory, readBackupInventory } from '../backup/inventory/all-backups.ts';
 import { backupsByGuest } from '../backup/inventory/backup-state.ts';
 import { nameStorages } from '../backup/inventory/silent-storages.ts';
 import { backupJobStorage } from '../backup/inventory/storages.ts';
 import { tokenCannotSeeBackups } from '../backup/inventory/token-rights.ts';
+import { endOfNight, SHORTEST_TEST_MS } from '../backup/restore-test/deadline.ts';
 import { guestsToTest } from '../backup/restore-test/turns.ts';
 
 export const backupTests = defineSchedule({
@@ -37,12 +34,8 @@ export const backupTests = defineSchedule({
   run: (context) => run(context),
 });
 
-/** No test is begun that would run past this hour in the cluster's zone. */
-const END_HOUR = 7;
 /** Each try costs a plan. The next round goes on with the guests that this one has not reached. */
 const MAX_TRIES = 20;
-
-type Candidate = Guest & { readonly testMs: number };
 
 interface Night {
   readonly beganAt: number;
@@ -51,8 +44,7 @@ interface Night {
 
 function nightOf({ dueAt, zone }: ScheduleContext): Night {
   const beganAt = dueAt();
-  const end = DateTime.fromMillis(beganAt, { zone }).set({ hour: END_HOUR }).startOf('hour');
-  return { beganAt, endsAt: (end.toMillis() > beganAt ? end : end.plus({ days: 1 })).toMillis() };
+  return { beganAt, endsAt: endOfNight(beganAt, zone) };
 }
 
 /** Why guests could not be tested, by vmid. */
@@ -66,8 +58,8 @@ class Refusals extends Map<number, TestRefusal> {
 async function run(context: ScheduleContext): Promise<'postponed' | undefined> {
   const { clock, reader } = context;
   const night = nightOf(context);
-  if (context.onlyWatches || clock.now() >= night.endsAt) return undefined;
-  const open = (await context.requests(OPEN_REQUEST_STATES)).filter(({ command }) => command === BACKUP_TEST);
+  if (context.onlyWatches || clock.now() + SHORTEST_TEST_MS > night.endsAt) return undefined;
+  const open = await findTestsInTheWay(context);
   if (open.some(({ state }) => RUNNABLE_STATES.includes(state))) return 'postponed';
 
   const now = clock.now();
@@ -77,14 +69,14 @@ async function run(context: ScheduleContext): Promise<'postponed' | undefined> {
   };
   const refusals = new Refusals();
   const inventory = await readInventory(context);
-  const testable: Candidate[] = [];
+  const testable: Guest[] = [];
   const asleep: Guest[] = [];
   for (const guest of await reader.guests()) {
     const away = whyStorageIsAway(guest, inventory);
     if (away) asleep.push(guest);
-    const found = away ? { why: away } : findBackupToTest(guest, inventory, night);
-    if ('why' in found) refusals.note(guest, 'listing', found.why, now);
-    else testable.push({ ...guest, testMs: found.testMs });
+    const why = away ?? whyNoBackupToTest(guest, inventory);
+    if (why === undefined) testable.push(guest);
+    else refusals.note(guest, 'listing', why, now);
   }
   const records = await readRecords([...testable, ...asleep], context);
   const scene = { now, nightBeganAt: night.beganAt, since };
@@ -97,8 +89,7 @@ async function run(context: ScheduleContext): Promise<'postponed' | undefined> {
     if (refusal?.kind === 'lasting' || (refusal?.kind === 'passing' && isForTonight)) refusals.set(guest.vmid, refusal);
   }
 
-  const tonight = due.filter(({ guest, isForTonight }) => isForTonight && now + guest.testMs <= night.endsAt);
-  const queue = tonight.map(({ guest }) => guest);
+  const queue = due.filter(({ isForTonight }) => isForTonight).map(({ guest }) => guest);
   let isUnfinished = false;
   if (open[0]) for (const guest of queue) refusals.note(guest, 'passing', `Request ${open[0].id} is still open`, now);
   else if (await context.hasBudget()) isUnfinished = await beginNextTest(queue, refusals, night, context);
@@ -106,6 +97,14 @@ async function run(context: ScheduleContext): Promise<'postponed' | undefined> {
   // A server that sleeps may still wake before the night ends.
   const awaitsServer = guestsToTest(asleep, records, scene).some(({ isForTonight }) => isForTonight);
   return isUnfinished || awaitsServer ? 'postponed' : undefined;
+}
+
+/** A test that waits for a node that is away, to remove its copy, holds up no other. */
+async function findTestsInTheWay({ reader, requests }: ScheduleContext) {
+  const open = (await requests(OPEN_REQUEST_STATES)).filter(({ command }) => command === BACKUP_TEST);
+  if (open.length === 0) return open;
+  const away = (await reader.nodes()).filter(({ online }) => !online).map(({ name }) => name);
+  return open.filter((test) => test.state !== 'undoing' || !away.includes(copyOfTest(test)?.node ?? ''));
 }
 
 /** Requests the test of the first guest that is not refused. Resolves whether another round is worth it tonight. */
@@ -159,21 +158,12 @@ function whyStorageIsAway(guest: Guest, { jobs = [], places }: BackupInventory):
   return `Storage ${first.id} ${first.disabled ? 'is disabled' : 'does not answer'} at the time of the tests`;
 }
 
-/** Says how long the test of the guest's newest backup takes, or why no night can have one. */
-function findBackupToTest(
-  { vmid }: Guest,
-  inventory: BackupInventory,
-  night: Night,
-): { testMs: number } | { why: string } {
+function whyNoBackupToTest({ vmid }: Guest, inventory: BackupInventory): string | undefined {
   const own = (backupsByGuest(inventory.backups).get(vmid) ?? []).filter(isOwnBackup);
-  if (own.length === 0) return { why: describeNoBackup(inventory) };
+  if (own.length === 0) return describeNoBackup(inventory);
   const listed = own.filter(({ storage }) => inventory.isListed(storage, vmid) !== false);
-  if (listed.length === 0) return { why: 'The bot may not read its backups' };
-  const [newest] = listed.filter(mayBeIntactBackup).sort((a, b) => b.at - a.at);
-  if (!newest) return { why: 'All its backups are damaged' };
-  const seconds = secondsForTest(newest);
-  if (night.beganAt + toMs(seconds) <= night.endsAt) return { testMs: toMs(seconds) };
-  return { why: `Its test would take about ${formatAge(seconds)}, and run past 0${END_HOUR}:00` };
+  if (listed.length === 0) return 'The bot may not read its backups';
+  return listed.some(mayBeIntactBackup) ? undefined : 'All its backups are damaged';
 }
 
 function describeNoBackup({ silent, unread }: BackupInventory): string {

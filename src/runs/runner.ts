@@ -1,4 +1,4 @@
-import { toMs, toSeconds } from '../core/basics/time-units.ts';
+import { MINUTE, toMs, toSeconds } from '../core/basics/time-units.ts';
 import { hasElapsed } from '../core/clock.ts';
 import { plainFailure } from '../core/failure.ts';
 import { manualCleanupLines } from '../core/plans/leftover-lines.ts';
@@ -29,14 +29,17 @@ import {
   waitingForRunNote,
 } from './queue.ts';
 import type { RunnerParts } from './runner-hooks.ts';
-import { stopScheduledTests } from './scheduled-tests.ts';
+import { reopenTestsInDoubt, stopOverdueTests, stopScheduledTests } from './scheduled-tests.ts';
 import { PlanRun } from './sequence/run.ts';
+import { RemovalPutOff } from './undo/test-copy.ts';
 
 const PLAN_WAS_ALTERED =
   'the stored plan is not the one that was approved: somebody changed the store. Check the audit';
 
 /** A request with a set time that could not begin leaves its locks to others for so long. */
 const RETRY_MS = toMs(10);
+
+const REMOVAL_RETRY_MS = toMs(MINUTE);
 
 const scriptKey = (run: string): string => `script of ${run}`;
 
@@ -46,6 +49,9 @@ export class Runner {
   readonly #running = new Map<string, AdmittedRun & { readonly ended: Promise<void> }>();
   /** The keys are the requests, and the tasks and scripts to overrule, that are not tried again yet. */
   readonly #postponedAt = new Map<string, number>();
+  /** When each backup test that waits to remove its copy has last tried. */
+  readonly #removalsPutOff = new Map<string, number>();
+  #hasReopenedTests = false;
   readonly #stop = new AbortController();
   #waking: Promise<void> = Promise.resolve();
 
@@ -76,9 +82,14 @@ export class Runner {
     const { store, clock, cluster, leaves } = this.#parts;
     const now = clock.now();
     for (const [id, at] of this.#postponedAt) if (hasElapsed(RETRY_MS, at, now)) this.#postponedAt.delete(id);
+    if (!this.#hasReopenedTests) await reopenTestsInDoubt(this.#parts);
+    this.#hasReopenedTests = true;
     const ready = await store.requests({ states: RUNNABLE_STATES, cluster, dueBy: now });
+    stopOverdueTests(ready, this.#parts);
     for (const request of [...ready].reverse()) {
       if (leaves?.(request.cluster) || this.#running.has(request.id) || this.#postponedAt.has(request.id)) continue;
+      const putOffAt = this.#removalsPutOff.get(request.id);
+      if (putOffAt !== undefined && !hasElapsed(REMOVAL_RETRY_MS, putOffAt, now)) continue;
       if (await this.#parts.isUnchecked?.(request.id)) continue;
       const lane = runLaneOf(request);
       const waitNote = await this.#whyItWaits(request, lane);
@@ -103,7 +114,9 @@ export class Runner {
       if (held !== undefined) return held;
       const laneIsFull = fullLaneNote(lane, [...this.#running.values()], clock.now());
       if (laneIsFull !== undefined) return laneIsFull;
-      const earlier = (await this.#findEarlier(request)) ?? (await stopScheduledTests(request, this.#parts));
+      const earlier =
+        (await this.#findEarlier(request)) ??
+        (await stopScheduledTests(request, this.#parts)).find(({ id }) => !this.#removalsPutOff.has(id));
       if (earlier) return waitingForRunNote(request, earlier);
     }
     const holderId = await new RunLocks(store, request).takeToBegin();
@@ -177,8 +190,13 @@ export class Runner {
       if (planFingerprint(begun.plan) !== begun.fingerprint) return await this.#endInDoubt(begun, PLAN_WAS_ALTERED);
       const parts = { ...this.#parts, onLocksFreed: () => void this.wake() };
       await new PlanRun(parts, begun, this.#stop.signal, await this.#whyCutOff(begun)).finish();
+      this.#removalsPutOff.delete(request.id);
     } catch (error) {
       if (error instanceof Interrupted) return;
+      if (error instanceof RemovalPutOff) {
+        this.#removalsPutOff.set(request.id, this.#parts.clock.now());
+        return await this.#parts.side.changed(request.id, error.message).catch(this.#parts.onBroken);
+      }
       if (!(error instanceof LostLead))
         this.#parts.log.error(
           { run: request.id, error: String((error as Error).stack ?? error) },

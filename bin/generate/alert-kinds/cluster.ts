@@ -255,6 +255,9 @@ export const BACKUPS = {
   'safety-backup-protected': { reports: 'The end of `safety-backup-at-risk`.' },
   'backup-recent': { reports: 'The end of `backup-too-old` or `backup-hangs`.' },
   'backup-verify-finished': { reports: 'A verify job succeeded.' },
+  'backup-of-test-copy': {
+    reports: 'A job has backed up the copy of a `backup test`. It is listed until you delete it.',
+  },
   'backup-test-passed': { reports: 'The end of `backup-test-failed`.' },
   'mount-backed-up': { reports: 'The end of `mount-not-backed-up`.' },
   'backup-sync-finished': { reports: 'A sync job succeeded.' },

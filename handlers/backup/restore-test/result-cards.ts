@@ -1,5 +1,10 @@
-import { failedUnitsIn, wereUnitsListed } from '../../../src/core/backups/backup-test-script.ts';
-import { agentOfCopy, BOOT_WAIT_OF_TEST_MINUTES } from '../../../src/core/backups/restore-tests/verdict.ts';
+import { checkResultOf, wereUnitsListed } from '../../../src/core/backups/backup-test-script.ts';
+import {
+  agentOfCopy,
+  BOOT_WAIT_OF_TEST_MINUTES,
+  COPY_STOPPED,
+  type TestDeadline,
+} from '../../../src/core/backups/restore-tests/verdict.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
@@ -22,6 +27,12 @@ export type TestIntent = CopyIntent & {
   readonly awaitsAgent?: true;
   /** The copy is not started, since its node lacks the memory. */
   readonly lacksMemory?: true;
+  /** The guest has a newer backup than the one that was chosen. */
+  readonly isOlder?: true;
+  /** Only a scheduled test has one. */
+  readonly deadline?: TestDeadline;
+  /** These ISO images are taken out of the copy's drives, since its node lacks them. */
+  readonly missingImages?: readonly string[];
 };
 
 export const NO_AGENT_KNOWN = 'no guest agent of this VM has answered the bot';
@@ -31,7 +42,7 @@ export function passedTestCard(plan: Plan<TestIntent>, run: RunRecord): Card {
   const { backup, guest, made, ports = [], rawLines = [], start } = plan.intent;
   const lines = [describeWhatRan(plan, run)];
   if (ports.length > 0) lines.push(`The copy listens on the same ports as the original: ${ports.join(', ')}.`);
-  lines.push(...missingFromCopyLines(plan));
+  lines.push(...missingFromCopyLines(plan), ...missingImageLines(plan.intent));
   if (start && rawLines.length > 0)
     lines.push(
       `The copy was tested without ${summarizeRawLineKeys(rawLines)}: only a restore by root brings these back.`,
@@ -47,10 +58,32 @@ export function passedTestCard(plan: Plan<TestIntent>, run: RunRecord): Card {
   };
 }
 
+const missingImageLines = ({ missingImages = [], node }: TestIntent): string[] =>
+  missingImages.map(
+    (volid) =>
+      `The copy was started without its CD, since ${node} lacks ${volid}. The original needs that too: while the CD is in its drive, it does not start.`,
+  );
+
+export function whyNotStarted({ lacksMemory, node, tied }: TestIntent): string {
+  if (lacksMemory) return `${node} has too little free memory`;
+  return tied.length > 0 ? `the copy would share ${tied.join(', ')} with the original` : INIT_LINES_NEED_ROOT;
+}
+
+function describeFailedUnits(result: unknown): string | undefined {
+  const { failedUnits = [], mounts = [], uncompared = [] } = checkResultOf(result);
+  if (failedUnits.length === 0) return undefined;
+  const usual = failedUnits.filter((unit) => !mounts.includes(unit) && !uncompared.includes(unit));
+  const sentences = [
+    [uncompared, 'These services failed, and no running original could show whether they always do'],
+    [mounts, 'These mounts failed, since the copy has no network and no folders of the node'],
+    [usual, 'These services failed, as they have in the original'],
+  ] as const;
+  return sentences.flatMap(([units, says]) => (units.length > 0 ? `${says}: ${units.join(', ')}.` : [])).join(' ');
+}
+
 function describeWhatRan(plan: Plan<TestIntent>, { steps }: RunRecord): string {
-  const { hasSsh, lacksMemory, node, start } = plan.intent;
-  if (!start)
-    return `The backup was unpacked. No start was tried: ${lacksMemory ? `${node} has too little free memory` : INIT_LINES_NEED_ROOT}.`;
+  const { hasSsh, node, start } = plan.intent;
+  if (!start) return `The backup was unpacked. No start was tried: ${whyNotStarted(plan.intent)}.`;
   if (restoredGuestType(plan) === 'qemu') {
     const agent = agentOfCopy(steps);
     if (agent === 'answers') return 'The copy booted: its guest agent answered. Its services were not checked.';
@@ -58,26 +91,33 @@ function describeWhatRan(plan: Plan<TestIntent>, { steps }: RunRecord): string {
     return `The copy started, as a VM also does with nothing to boot. Whether it booted is unknown: ${why}.`;
   }
   const checked = steps.find(({ name }) => name === 'check')?.result;
-  const units = failedUnitsIn(checked);
-  if (units.length > 0)
-    return `The copy started. The only services that failed have also failed in the original: ${units.join(', ')}.`;
+  const units = describeFailedUnits(checked);
+  if (units) return `The copy started. ${units}`;
   if (wereUnitsListed(checked)) return 'The copy started, and no service or database in it failed.';
   let why = hasSsh === false ? `the bot has no SSH access to ${node}` : `the program on ${node} could not look into it`;
   if (plan.intent.services) why = 'the bot could not list them, which needs systemd in the container';
   return `The copy started. Its services were not checked: ${why}.`;
 }
 
-/** The card of a VM whose agent stayed silent. Every other failure, and a copy that is still there, get the bot's own. */
-export function silentCopyCard(plan: Plan<TestIntent>, run: RunRecord): Card | undefined {
-  if (agentOfCopy(run.steps) !== 'silent' || run.left.length > 0) return undefined;
+/** The card of a copy that showed no sign of a boot. Every other failure, and a copy that is still there, get the bot's own. */
+export function failedBootCard(plan: Plan<TestIntent>, run: RunRecord): Card | undefined {
+  const hasStopped = run.steps.some(({ result }) => result === COPY_STOPPED);
+  if ((!hasStopped && agentOfCopy(run.steps) !== 'silent') || run.left.length > 0) return undefined;
   const { backup, guest, made } = plan.intent;
-  const restore = commandText(`${GUEST_NOUN.qemu} restore`, { vmid: plan.target.id, start: 'yes' });
+  const restore = commandText(`${GUEST_NOUN[restoredGuestType(plan)]} restore`, { vmid: plan.target.id, start: 'yes' });
+  const [how, causes] = hasStopped
+    ? ['it stopped by itself', 'Its system may have crashed, or its node may have lacked memory.']
+    : [
+        `its guest agent did not answer within ${BOOT_WAIT_OF_TEST_MINUTES} min`,
+        'The VM may wait for a passphrase, its network or a disk that is left out.',
+      ];
   return {
-    title: `Backup test FAILED, no sign of a boot: ${guest}, backup of ${made}`,
+    title: `Backup test FAILED, ${hasStopped ? 'the copy has stopped' : 'no sign of a boot'}: ${guest}, backup of ${made}`,
     tone: 'bad',
     lines: [
-      `The copy started, but its guest agent did not answer within ${BOOT_WAIT_OF_TEST_MINUTES} min. The copy was removed again.`,
-      'The backup unpacked and can be restored. The VM may wait for a passphrase, its network or a disk that is left out.',
+      `The copy started, but ${how}. The copy was removed again.`,
+      `The backup unpacked and can be restored. ${causes}`,
+      ...missingImageLines(plan.intent),
       cardText`Next: restore a copy that stays, and look at its console: ${restore}`,
     ],
     details: [`Backup ${backup}`],

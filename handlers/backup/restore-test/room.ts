@@ -4,19 +4,19 @@ import { openMembers } from '../../../src/core/alerts/members.ts';
 import type { News } from '../../../src/core/alerts/news.ts';
 import { isKind, kindInfo } from '../../../src/core/alerts/news-kinds.ts';
 import { exceeds } from '../../../src/core/alerts/severity.ts';
-import { secondsForTest } from '../../../src/core/backups/restore-tests/duration.ts';
+import type { TestDeadline } from '../../../src/core/backups/restore-tests/verdict.ts';
 import { MIB } from '../../../src/core/basics/byte-units.ts';
-import { HOUR, toSeconds } from '../../../src/core/basics/time-units.ts';
+import { HOUR } from '../../../src/core/basics/time-units.ts';
 import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
-import type { BackupJob, Guest } from '../../../src/core/cluster/cluster.ts';
+import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { throwRefusal, unlessFailed } from '../../../src/core/failure.ts';
+import { throwRefusal } from '../../../src/core/failure.ts';
 import { isNodeMaintenance } from '../../../src/core/plans/locks.ts';
-import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
-import { formatAge, formatBytes, formatPercent } from '../../../src/core/text/format.ts';
+import { formatBytes, formatPercent } from '../../../src/core/text/format.ts';
 import { freeMemoryOf } from '../../guest/placement/hardware.ts';
 import type { ResolvedCopy } from '../../guest/restore/plan-copy.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
+import { deadlineOfTest, SHORTEST_TEST_MS } from './deadline.ts';
 
 /** A test must take nothing that the guests of its node need. Nobody watches a scheduled one, so it keeps a margin. */
 
@@ -43,20 +43,20 @@ export async function whyMemoryLacks(
 }
 
 /** A job that begins while the copy is there would back it up, and lock it meanwhile. */
-export function assertNoJobTakesCopy(chosen: ResolvedCopy, context: PlanContext): void {
-  const begins = describeJobThatBegins(chosen.jobs, chosen, context);
-  if (begins) refuseForNow(`${begins} and would back up the copy as well`, 'ask again when that job has ended');
-}
-
-function describeJobThatBegins(jobs: readonly BackupJob[], { backup }: ResolvedCopy, { clock }: PlanContext) {
-  const now = toSeconds(clock.now());
-  const job = jobs.find(({ nextRun = 0 }) => nextRun > now && nextRun < now + secondsForTest(backup));
-  return job && `Backup job ${job.id} begins in ${formatAge((job.nextRun ?? now) - now)}`;
+export function planDeadline(
+  { jobs }: ResolvedCopy,
+  { clock, previous, zone }: PlanContext<{ readonly deadline?: TestDeadline }>,
+): TestDeadline {
+  if (previous?.intent.deadline) return previous.intent.deadline;
+  const deadline = deadlineOfTest(jobs, clock.now(), zone);
+  if (deadline.job !== undefined && deadline.at - clock.now() < SHORTEST_TEST_MS)
+    refuseForNow(`Backup job ${deadline.job} begins within minutes, and would back up the copy as well`);
+  return deadline;
 }
 
 /** The schedule tries again in the same night. */
-const refuseForNow = (why: string, next = 'try again later'): never =>
-  throwRefusal('conflict', { why, next, passesWithin: HOUR });
+const refuseForNow = (why: string): never =>
+  throwRefusal('conflict', { why, next: 'try again later', passesWithin: HOUR });
 
 export async function assertScheduledTestFits(chosen: ResolvedCopy, context: PlanContext) {
   const tooFull = whyStorageGetsTooFull(chosen, context);
@@ -84,20 +84,15 @@ function whyStorageGetsTooFull({ archived, backup, copy, detail, room }: Resolve
 async function whyNodeIsBusy(chosen: ResolvedCopy, context: PlanContext): Promise<string | undefined> {
   const { everything } = context;
   const { node } = chosen.copy;
-  const [emptied, plans, running, guests, jobs = []] = await Promise.all([
+  const [emptied, plans, running] = await Promise.all([
     readEmptiedNodes(context),
     context.underWay(),
     everything.runningBackups(node),
-    everything.guests(),
-    unlessFailed(() => everything.backupJobs(), 'no-privilege'),
   ]);
   if (emptied.has(node)) return emptied.get(node)?.why;
   if (plans.some(isNodeMaintenance)) return 'A node is being drained, updated or rebooted';
   if (plans.flatMap(changesOfPlan).some(({ kind }) => kind === 'recover')) return 'A guest is being recovered';
-  if (running.length > 0) return `A backup is running on ${node}`;
-  const own = guests.filter((guest) => guest.node === node);
-  const ofNode = jobs.filter((job) => job.enabled && own.some((guest) => backupJobIncludes(job, guest)));
-  return describeJobThatBegins(ofNode, chosen, context);
+  return running.length > 0 ? `A backup is running on ${node}` : undefined;
 }
 
 async function whyNodeIsInTrouble(node: string, { monitored, reader }: PlanContext): Promise<string | undefined> {

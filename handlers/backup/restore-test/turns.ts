@@ -21,26 +21,32 @@ export interface Turn<G> {
   readonly isForTonight: boolean;
 }
 
-/** Lists the guests that are due: second tries first, and then the longest untested. */
+/** Lists the guests that are due: those that another test has left too little time, then second tries, and then the longest untested. */
 export function guestsToTest<G extends { readonly vmid: number }>(
   guests: readonly G[],
   records: ReadonlyMap<number, TestRecord>,
   { now, nightBeganAt, since }: Scene,
 ): Turn<G>[] {
-  const testedAt = ({ vmid }: G) => records.get(vmid)?.testedAt;
+  // A guest that a whole night was too short for has had its turn.
+  const testedAt = ({ vmid }: G) => {
+    const { testedAt: at, unfinished } = records.get(vmid) ?? {};
+    return unfinished?.cutOff === 'first' ? unfinished.at : at;
+  };
+  const goesFirst = ({ vmid }: G) => records.get(vmid)?.unfinished?.cutOff === 'later';
   const daysSince = (at: number) => (now - at) / toMs(DAY);
   const hasRunTonight = (guest: G) =>
     Math.max(testedAt(guest) ?? 0, records.get(guest.vmid)?.unfinished?.at ?? 0) >= nightBeganAt;
   const getsSecondTry = ({ vmid }: G) => {
-    const { failure, testedAt: at } = records.get(vmid) ?? {};
-    return failure?.count === 1 && failure.at === at;
+    const { failure, testedAt: at, unfinished } = records.get(vmid) ?? {};
+    return failure?.count === 1 && failure.at === at && !unfinished?.cutOff;
   };
   // A second failure is not part of the round, or one broken guest would put all others off.
   const doneTonight = guests.filter((guest) => hasRunTonight(guest) && records.get(guest.vmid)?.failure?.count !== 2);
   const hasShareLeft = doneTonight.length < Math.ceil(guests.length / ROUND_DAYS);
 
   const waiting = guests.filter((guest) => !hasRunTonight(guest));
-  const rested = waiting.filter((guest) => !getsSecondTry(guest) && daysSince(testedAt(guest) ?? 0) >= REST_DAYS);
+  const urgent = [...waiting.filter(goesFirst), ...waiting.filter(getsSecondTry)];
+  const rested = waiting.filter((guest) => !urgent.includes(guest) && daysSince(testedAt(guest) ?? 0) >= REST_DAYS);
   // A test that keeps ending without a verdict must not take the first turn of every night.
   const triedAt = (guest: G) => records.get(guest.vmid)?.unfinished?.at ?? 0;
   const wasTriedLately = (guest: G) => Number(daysSince(triedAt(guest)) < 2);
@@ -49,7 +55,7 @@ export function guestsToTest<G extends { readonly vmid: number }>(
   );
   const isLate = (guest: G) => daysSince(testedAt(guest) ?? since) >= ROUND_DAYS;
   return [
-    ...waiting.filter(getsSecondTry).map((guest) => ({ guest, isForTonight: true })),
+    ...urgent.map((guest) => ({ guest, isForTonight: true })),
     ...rested.map((guest) => ({ guest, isForTonight: hasShareLeft || isLate(guest) })),
   ];
 }

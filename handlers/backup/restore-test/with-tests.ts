@@ -24,7 +24,7 @@ async function readStandings(guests: readonly TestedGuest[], { alerts, clock, re
   const failed = standings.filter(({ record }) => record?.failure);
   const exceptions = failed.length > 0 ? await alerts.exceptions(reader.name) : [];
   const isExpected = ({ guest, record }: TestStanding) =>
-    isAccepted(exceptions, failedTestOutcome(guest, record?.failure?.why ?? ''));
+    record?.failure && isAccepted(exceptions, failedTestOutcome(guest, record.failure));
   const open = failed.filter((standing) => !isExpected(standing));
   return { isScheduled: tests.isScheduled, standings, failed, open, scene: { now: clock.now(), zone } };
 }

@@ -1,13 +1,13 @@
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import { RUN_MARKER } from '../../../src/core/plans/plan.ts';
-import type { OriginalOfCopy } from '../../../src/core/pve/copy-notes.ts';
+import { type OriginalOfCopy, TEST_COPY_LINE } from '../../../src/core/pve/copy-notes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { readVmOwnerNote, vmOwnerNote } from '../../vm/create/owner.ts';
 
 /** The first line of a copy's notes names its original, so that plans can warn before both run with the same address. */
 
-export const copyDescription = (original: OriginalOfCopy, asOf: string, asker: string): string =>
-  `${guestLabel(original)} as of ${asOf}, restored for ${asker} by Bascule\n${RUN_MARKER}`;
+export const copyDescription = (original: OriginalOfCopy, asOf: string, asker: string, isTest = false): string =>
+  `${guestLabel(original)} as of ${asOf}, restored for ${asker} by Bascule\n${isTest ? `${TEST_COPY_LINE}\n` : ''}${RUN_MARKER}`;
 
 /** The keys of a VM's owner come along, so the line by which `person remove` finds them does too. */
 export function cloneDescription(original: GuestDetail, asker: string): string {

@@ -15,7 +15,7 @@ export interface CopySettings {
   readonly storage: string;
   /** Whether its network cards are connected. */
   readonly network: boolean;
-  /** It is only tested, and never connected. With DHCP or a gateway, the test would wait for a network in vain. */
+  /** It is only tested, and never connected, so a container keeps its fixed addresses. */
   readonly brief?: boolean | undefined;
   /** The fixed address that the config has for it, if there is one. */
   readonly address: GuestAddress | undefined;
@@ -49,14 +49,20 @@ export function copyParameters(archived: ArchivedGuest, copy: CopySettings): Api
 /** The first card gets the copy's address if its old one was of that network. DHCP stays, and other cards get none. */
 export function copyAddressSetting(
   { ip, gateway }: ArchivedCard,
-  { address, brief }: Pick<CopySettings, 'address' | 'brief'>,
+  { address }: Pick<CopySettings, 'address'>,
   isFirst: boolean,
 ): string {
-  if (ip === 'dhcp') return brief ? 'ip=manual' : 'ip=dhcp';
+  if (ip === 'dhcp') return 'ip=dhcp';
   const old = ip?.split('/')[0];
   if (!address || !isFirst || old === undefined || !isInSameNetwork(address, old)) return '';
-  if (gateway && !brief) return `ip=${address.cidr},gw=${gateway}`;
+  if (gateway) return `ip=${address.cidr},gw=${gateway}`;
   return `ip=${address.cidr}`;
+}
+
+/** A service that listens on a fixed address would fail without it. With DHCP or a gateway, the test would wait in vain. */
+function testAddressSetting({ ip, ip6 }: ArchivedCard): string {
+  const settings = [ip && `ip=${ip.includes('/') ? ip : 'manual'}`, ip6?.includes('/') && `ip6=${ip6}`];
+  return settings.filter(Boolean).join(',');
 }
 
 export function copyCardSettings(
@@ -64,7 +70,9 @@ export function copyCardSettings(
   copy: Pick<CopySettings, 'type' | 'network' | 'address' | 'brief'>,
 ): Record<string, string> {
   const entries = cards.map((card, index) => {
-    const address = copy.type === 'lxc' ? copyAddressSetting(card, copy, index === 0) : '';
+    let address = '';
+    if (copy.type === 'lxc')
+      address = copy.brief ? testAddressSetting(card) : copyAddressSetting(card, copy, index === 0);
     // A card that was disconnected beside others that were not is so on purpose.
     const staysDown = networks[index]?.linkDown && networks.some(({ linkDown }) => !linkDown);
     const settings = [card.rest, address].filter((setting) => setting !== '');

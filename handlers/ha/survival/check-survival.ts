@@ -178,7 +178,7 @@ function verdictOn(guest: GuestDetail, facts: FailoverFacts): SurvivalVerdict {
   if (mayHaveOldDisks(fails)) return { outcome: good(), isUndecided: true };
   const failover = haFailoverOf(facts.ha, guest.vmid);
   return {
-    outcome: { ...subject, state: 'bad', why: fails.why },
+    outcome: { ...subject, state: 'bad', why: fails.why, reasons: [fails.kind] },
     next: adviceToSurvive(guest, survival, facts),
     offers: offersToReplicate(guest, survival),
     isUndecided: failover.will === 'not-start' && failover.because === 'not-wanted',

@@ -32,6 +32,7 @@ export function isWorse(reach: Reach, problem: Problem, seen: Seen): boolean {
   if (!follows && hasOtherCause(seen, problem)) return true;
   if (problem.isAbsence) return absence !== undefined && isWorseAbsence(exception, problem, absence, seen);
   if (follows) return false;
+  if (hasOtherReason(seen, problem)) return true;
   if (alerts && (isOtherGuest(states, problem) || isOtherPart(states, problem))) return true;
   // Neither one alert nor the absence of a node says anything about other faults.
   if ((alerts || isOnItsNode) && isNewFault(states, problem)) return true;
@@ -101,6 +102,12 @@ const isOtherGuest = (seen: readonly AcceptedState[], { vmid, isOfGuest }: Probl
 /** Whether it is about a storage or a mount point that the card did not name. */
 const isOtherPart = (seen: readonly AcceptedState[], { oldOn = [], mounts = [] }: Problem) =>
   [...oldOn, ...mounts].some((part) => !seen.some(({ parts }) => parts.includes(part)));
+
+/** A stored acceptance may name no reason. It then lasts until its alert is posted with one. */
+function hasOtherReason({ own }: Seen, { kind, reasons = [] }: Problem): boolean {
+  const named = own.filter((state) => state.kind === kind && state.parts.length > 0);
+  return named.length > 0 && !named.some(({ parts }) => reasons.every((reason) => parts.includes(reason)));
+}
 
 /** An outcome has no exact kind, and a failover goes through several. For these, any state with their key counts. */
 function isNewFault(seen: readonly AcceptedState[], problem: Problem): boolean {

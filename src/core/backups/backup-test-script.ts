@@ -47,14 +47,37 @@ export function unitsIfOnlyTheyFailed(report: string): string[] {
     .map((line) => line.slice(UNIT_FAILED.length));
 }
 
-const resultSchema = z.object({ failedUnits: z.array(z.string()) });
+/** Names what the script has found failed, other than units. */
+export const otherFailuresIn = (report: readonly string[]): string[] =>
+  [
+    [OTHER_FAILURES.postgres, 'PostgreSQL'],
+    [OTHER_FAILURES.mysql, 'MySQL or MariaDB'],
+    [OTHER_FAILURES.own, OWN_CHECK],
+  ].flatMap(([line = '', name = '']) => (report.some((one) => one.includes(line)) ? [name] : []));
 
-export const failedUnitsIn = (stepResult: unknown): readonly string[] =>
-  resultSchema.safeParse(stepResult).data?.failedUnits ?? [];
+const names = z.array(z.string()).optional();
+const resultSchema = z.object({
+  exit: z
+    .number()
+    .nullish()
+    .transform((code) => code ?? undefined),
+  output: names,
+  failedUnits: names,
+  /** Of the failed units, those that run in the original, and those that could not be compared with it. */
+  onlyInCopy: names,
+  uncompared: names,
+  /** Those that mount what the test has taken away. */
+  mounts: names,
+});
+
+export const checkResultOf = (stepResult: unknown): Partial<z.output<typeof resultSchema>> =>
+  resultSchema.safeParse(stepResult).data ?? {};
+
+export const failedUnitsIn = (stepResult: unknown): readonly string[] => checkResultOf(stepResult).failedUnits ?? [];
 
 /** The copy of a test is gone when people read of its failure. */
 export const howToInspectBackup = (vmid: number): string =>
   `to look inside, restore a copy that stays: {root}ct restore vmid:${vmid} start:yes`;
 
 /** It is false for a copy without systemd, and for a result that was only recovered after a lost answer. */
-export const wereUnitsListed = (stepResult: unknown): boolean => resultSchema.safeParse(stepResult).success;
+export const wereUnitsListed = (stepResult: unknown): boolean => checkResultOf(stepResult).failedUnits !== undefined;

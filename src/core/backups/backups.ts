@@ -183,6 +183,8 @@ export interface ArchivedCard {
   /** A CIDR, `dhcp` or `manual`. A VM has none here. */
   readonly ip?: string;
   readonly gateway?: string;
+  /** A CIDR, `auto`, `dhcp` or `manual`. */
+  readonly ip6?: string;
   /** All other settings, as Proxmox takes them: `name=eth0,bridge=vmbr0`. Addresses and the MAC are not among them. */
   readonly rest: string;
 }

@@ -19,11 +19,14 @@ export const BAD_INPUT = [
   /(fixed|dynamic) index .* - (No such file|index too small|got unknown magic|got unexpected file size)/,
 ];
 
+const NO_ROOM = /No space left|out of space|quota exceeded|(allocate|enough|much|out of) memory/;
+// Signal 13 only says that the reader of a pipe has given up.
+const STOPPED = /interrupted by .*signal|died with signal (?!13\b)|received interrupt|\b(Killed|Terminated)\b/;
+
 /** When one program of a pipe fails for such a reason, the next one sees its input cut short. */
 export const OTHER_CAUSES = [
-  /No space left|out of space|quota exceeded|(allocate|enough|much|out of) memory/,
-  // Signal 13 only says that the reader of a pipe has given up.
-  /interrupted by .*signal|died with signal (?!13\b)|received interrupt|\b(Killed|Terminated)\b/,
+  NO_ROOM,
+  STOPPED,
   /Input\/output error|Stale file handle|Host is down|Permission denied/,
   // zstd names no cause for a failed read. Its "Read error (39)" means a file that is too short.
   /error 37 : Read error|tar: .*Cannot read|restore failed - read failed/,
@@ -43,15 +46,20 @@ export const ARCHIVE_DAMAGED = 'archive-damaged';
 /** The result of a restore that has lost its storage, as when a Backup Server goes to sleep. */
 export const STORAGE_AWAY = 'storage-away';
 
+/** The result of a step of a test that a node, a line, the bot or a person got in the way of. */
+export const INTERRUPTED = 'interrupted';
+
 const LOST_STORAGE =
   /storage '[^']+' is (disabled|not online)|connection (closed|refused|reset|timed out)|error trying to connect|no route to host/i;
 
 /** Says from the log of a failed restore what is to blame, if that is known. */
 export function resultOfFailedRestore(
   log: readonly string[],
-): typeof ARCHIVE_DAMAGED | typeof STORAGE_AWAY | undefined {
+): typeof ARCHIVE_DAMAGED | typeof STORAGE_AWAY | typeof INTERRUPTED | undefined {
   if (blamesArchive(log)) return ARCHIVE_DAMAGED;
-  return log.some((line) => LOST_STORAGE.test(line)) ? STORAGE_AWAY : undefined;
+  if (log.some((line) => LOST_STORAGE.test(line))) return STORAGE_AWAY;
+  const lines = log.flatMap((entry) => entry.split('\n')).filter((line) => !THIN_POOL_ADVICE.test(line));
+  return lines.some((line) => NO_ROOM.test(line) || STOPPED.test(line)) ? INTERRUPTED : undefined;
 }
 
 export const AFTER_FAILED_UNPACKING =

@@ -69,13 +69,13 @@ const ADDRESS_KEYS = new Set(['ip', 'gw', 'ip6', 'gw6', 'hwaddr', 'macaddr', 'li
 
 /** A VM's card begins with its model, `virtio=BC:24:…`; without the address that is the model alone. */
 function readCard(key: string, property: string): ArchivedCard {
-  const { ip, gw: gateway } = parsePropertyString(property);
+  const { ip, ip6, gw: gateway } = parsePropertyString(property);
   const rest = property.split(',').flatMap((part) => {
     const [name = '', value = ''] = part.split('=');
     if (ADDRESS_KEYS.has(name)) return [];
     return [MAC.test(value) ? name : part];
   });
-  return { key, rest: rest.join(','), ip: ip || undefined, gateway: gateway || undefined };
+  return { key, rest: rest.join(','), ip: ip || undefined, gateway: gateway || undefined, ip6: ip6 || undefined };
 }
 
 function readDisk({ key, storage, mountpoint, bytes = 0, notBackedUp }: Volume, property: string): ArchivedDisk {

@@ -12,8 +12,8 @@ export interface WaysToAgent {
   readonly program: Pick<NodeReader, 'has' | 'systemFacts'> | undefined;
 }
 
-/** `refused`: the bot may not ask. `unknown`: the question did not reach the VM. */
-export type SignOfBoot = 'answers' | 'silent' | 'skipped' | 'refused' | 'unknown';
+/** `refused`: the bot may not ask. `off`: the VM does not run. `unknown`: the question did not reach the VM. */
+export type SignOfBoot = 'answers' | 'silent' | 'skipped' | 'refused' | 'off' | 'unknown';
 export type BootResult = { readonly agent: SignOfBoot };
 
 /** Proxmox's words for an agent that does not answer. Any other error says nothing about the agent. */
@@ -21,6 +21,9 @@ export const SILENT_AGENT = /guest agent is not running|'guest-[\w-]+' failed - 
 
 /** The agent itself says this, of a command that its settings forbid. */
 const BLOCKED_QUESTION = /guest-[\w-]+ has been disabled/;
+
+/** Recorded on Proxmox VE 9.2. */
+const VM_IS_OFF = /VM \d+ is not running/;
 
 const SIGN_BY_STATE: Readonly<Record<AgentState, SignOfBoot>> = {
   ok: 'answers',
@@ -40,6 +43,7 @@ export async function askGuestAgent(
 ): Promise<SignOfBoot> {
   const { status, error = '' } = await observe(agentEndpoint(node, vmid, question));
   if (status === 200 || BLOCKED_QUESTION.test(error)) return 'answers';
+  if (VM_IS_OFF.test(error)) return 'off';
   if (status !== AGENT_SKIPPED && status !== 403) return SILENT_AGENT.test(error) ? 'silent' : 'unknown';
   const byApi = status === 403 ? 'refused' : 'skipped';
   if (!program?.has(node)) return byApi;

@@ -8,6 +8,13 @@ export const RESTORED_LINE = /^Restored from its backup .+ by Bascule$/;
 export const COPY_LINE =
   /^(CT|VM) (\d+) (?:(\S+|VM \d+) )?(?:as of .+, (?<restored>restored)|cloned) for .+ by Bascule/m;
 
+/** The addresses of such a container belong to its original. */
+export const TEST_COPY_LINE =
+  'Temporary copy of a backup test. Never connect it: it has the addresses of its original.';
+
+export const isTestCopy = ({ description }: Pick<GuestSetup, 'description'>): boolean =>
+  description.split('\n').includes(TEST_COPY_LINE);
+
 /** A restored copy likely has its original's address inside. A clone gets its own. */
 export const originalOfRestoredCopy = (description = ''): number | undefined =>
   COPY_LINE.exec(description)?.groups?.['restored'] ? readOriginalOfCopy(description)?.vmid : undefined;

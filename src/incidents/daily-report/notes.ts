@@ -138,8 +138,9 @@ export function backupWarningLines(notes: DailyNotes, runs: readonly News[]): re
 
 const LINE_KEY = keyShape('{kind}/{...subject}');
 
-const isReportedOnce = (key: string): boolean =>
-  LINE_KEY.read(key)?.kind === ('system-backup-missing' satisfies News['kind']);
+const KINDS_IN_LINES: readonly string[] = ['system-backup-missing', 'backup-of-test-copy'] satisfies News['kind'][];
+
+const isReportedOnce = (key: string): boolean => KINDS_IN_LINES.includes(LINE_KEY.read(key)?.kind ?? '');
 
 /** A line that no later report repeats belongs to the card's `lines`, where it is read. The others are `details`. */
 export function dailyNoteLines({ lines }: DailyNotes, section: 'lines' | 'details'): readonly string[] {

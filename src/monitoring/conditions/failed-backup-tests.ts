@@ -7,6 +7,7 @@ import { backupTestOffer } from '../../core/backups/usable-backups.ts';
 import { HOUR, toSeconds } from '../../core/basics/time-units.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { guestPart, timePart } from '../../core/text/parts.ts';
+import { truncate } from '../../core/text/untrusted.ts';
 import { defineCondition } from '../detection/condition.ts';
 import { configQuery, GUEST_CONFIG_PATH, readGuestConfig } from '../detection/guest-configs.ts';
 import type { SystemQuery } from '../detection/system-query.ts';
@@ -17,6 +18,8 @@ import type { BackupCoverageMemory } from './backup-coverage.ts';
 
 /** The bot answers this itself, with the records of all tests. */
 export const TEST_RECORDS_ENDPOINT = 'bascule:backup-tests';
+
+const MAX_ERROR_LENGTH = 300;
 
 interface Memory {
   failed: TestRecord[];
@@ -63,19 +66,20 @@ function troubleOf({ vmid, failure }: TestRecord, world: DetectorWorld): Trouble
   const listed = world.guests[vmid];
   if (!failure || !listed) return [];
   const guest = { vmid, type: listed.type, name: listed.name };
-  const { why } = failure;
+  const { causes: parts, error, why } = failure;
   const lines = [cardText`In the test of ${timePart(Math.floor(toSeconds(failure.at)), world.limits.zone)}, ${why}.`];
+  if (error) lines.push(cardText`${truncate(error, MAX_ERROR_LENGTH)}`);
   const says = 'fix the cause and test it again. The alert ends when a test passes.';
   const words = worded(cardText`Backup test FAILED: ${guestPart(guest)}`, lines, { id: 'test-again', says, needs: [] });
-  const key = failedTestOutcome(guest, why).alertKey;
+  const key = failedTestOutcome(guest, failure).alertKey;
   const offers = [backupTestOffer(vmid)];
-  return [{ key, told: { vmid, why }, severity: 'warning', isQuiet: true, guest, offers, ...words }];
+  return [{ key, told: { vmid, why }, severity: 'warning', isQuiet: true, parts, guest, offers, ...words }];
 }
 
 function failedTestOutcomes({ failed }: Memory, { guests }: DetectorWorld): Outcome[] {
   return failed.flatMap(({ vmid, failure }) => {
     const guest = guests[vmid];
-    return guest && failure ? failedTestOutcome({ vmid, type: guest.type, name: guest.name }, failure.why) : [];
+    return guest && failure ? failedTestOutcome({ vmid, type: guest.type, name: guest.name }, failure) : [];
   });
 }
 

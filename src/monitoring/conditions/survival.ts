@@ -130,6 +130,7 @@ function troubleOf(verdict: SurvivalVerdict, isFirst: boolean, open: Readonly<Op
       ...SURVIVAL_NEWS,
       guest,
       offers,
+      parts: outcome.reasons,
       facts: { reason: why, isFromBefore: isFromBefore || undefined },
       ...worded(title, [`${why}.`], next ? { id: 'make-startable', says: next, needs: [] } : undefined),
     },

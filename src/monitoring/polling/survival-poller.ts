@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Observation } from '../../core/alerts/news.ts';
+import { withoutTestCopies } from '../../core/backups/restore-tests/copies.ts';
 import { DAY, HOUR, MINUTE, toSeconds } from '../../core/basics/time-units.ts';
 import type { ClusterConnection, Guest, GuestSetup } from '../../core/cluster/cluster.ts';
 import { Failed } from '../../core/failure.ts';
@@ -130,7 +131,7 @@ export class SurvivalPoller {
     const judged = new Set<number>();
     try {
       const check = await checkSurvival({
-        reader: this.#connection.reader(),
+        reader: withoutTestCopies(this.#connection.reader(), this.#parts.store),
         setupOf: (guest) => {
           judged.add(guest.vmid);
           return this.#setupOf(guest, rereads.has(guest.vmid), at);

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { failedUnitsIn, howToInspectBackup } from '../../core/backups/backup-test-script.ts';
 import type { CallResult } from '../../core/cluster/cluster.ts';
-import { Failed, fail } from '../../core/failure.ts';
+import { FailedWithResult, failure, unlessFailed } from '../../core/failure.ts';
 import type { NodeReader } from '../../core/node-program/nodes.ts';
 import type { NodeCall } from '../../core/plans/plan.ts';
 import { MAX_UNITS_PER_CONTAINER, SYSTEMD_UNIT_NAME } from '../../core/systems/systemd-units.ts';
@@ -11,10 +11,13 @@ type Original = NonNullable<NodeCall['original']>;
 
 const unitSchema = z.object({ name: z.string(), active: z.string() });
 const factsSchema = z.object({
-  containers: z.tuple([z.object({ why: z.string().optional(), facts: z.array(unitSchema).optional() })]),
+  containers: z.tuple([z.object({ facts: z.array(unitSchema).optional() })]),
 });
 
-/** A unit that has failed in the original too says nothing against its backup. For any other, this throws Failed. */
+/** The copy has no network and none of the node's folders, so it can mount only what the kernel provides. */
+const MOUNT_UNIT = /^(?!(?:sys|dev|proc|run)-).*\.(?:auto)?mount$/;
+
+/** Only a unit that is known not to have failed in the original speaks against its backup. For that, this throws Failed. */
 export async function compareUnitsWithOriginal(
   answer: CallResult,
   original: Original,
@@ -24,39 +27,35 @@ export async function compareUnitsWithOriginal(
   const inCopy = failedUnitsIn(answer.result);
   if (inCopy.length === 0) {
     // The script also passes where it can list no units, so this asks whether systemd answers in the copy.
-    const { failed } = await readFailedUnits(['systemd-journald.service'], copy, nodes);
-    return failed ? { ...answer, result: Object.assign({ failedUnits: [] }, answer.result) } : answer;
+    const states = await readUnitStates(['systemd-journald.service'], copy, nodes);
+    return states.size > 0 ? { ...answer, result: Object.assign({ failedUnits: [] }, answer.result) } : answer;
   }
-  const { failed = [], unknown } = await readFailedUnits(inCopy, original, nodes);
-  const onlyInCopy = inCopy.filter((unit) => !failed.includes(unit));
-  if (onlyInCopy.length === 0) return { ...answer, says: 'only units failed that have failed in the original too' };
-  const lines = [`Service FAILED in the copy: ${truncate(onlyInCopy.join(', '), 500)}`];
-  if (failed.length > 0) lines.push(`Failed in the original too: ${failed.join(', ')}`);
-  if (unknown !== undefined) lines.push(`The original could not be compared: ${unknown}`);
-  return fail('refused', {
-    what: 'The check of the copy FAILED',
-    why: lines.join('\n'),
-    next: howToInspectBackup(original.vmid),
-    sent: 'refused',
+  const states = await readUnitStates(inCopy, original, nodes);
+  const { usual = [], ...others } = Object.groupBy(inCopy, (unit) => {
+    if (!states.has(unit)) return 'uncompared';
+    if (states.get(unit) === 'failed') return 'usual';
+    return MOUNT_UNIT.test(unit) ? 'mounts' : 'onlyInCopy';
   });
+  const result = Object.assign({ ...others }, answer.result);
+  if (!others.onlyInCopy) return { result, says: 'no failed unit speaks against the backup' };
+  const lines = [`Service FAILED in the copy: ${truncate(others.onlyInCopy.join(', '), 500)}`];
+  if (usual.length > 0) lines.push(`Failed in the original too: ${usual.join(', ')}`);
+  const what = 'The check of the copy FAILED';
+  const next = howToInspectBackup(original.vmid);
+  throw new FailedWithResult(failure('refused', { what, why: lines.join('\n'), next, sent: 'refused' }), result);
 }
 
-async function readFailedUnits(
+/** A unit that could not be looked up, as in a container that is off, has no entry. */
+async function readUnitStates(
   names: readonly string[],
   { node, vmid }: Original,
   nodes: NodeReader,
-): Promise<{ readonly failed?: readonly string[]; readonly unknown?: string }> {
+): Promise<ReadonlyMap<string, string>> {
   const units = names.filter((name) => SYSTEMD_UNIT_NAME.test(name)).slice(0, MAX_UNITS_PER_CONTAINER);
-  if (units.length === 0) return { unknown: 'its node does not look up units with such names' };
-  try {
-    const { ctunits } = await nodes.systemFacts(node, { ctunits: { containers: [{ vmid, units }] } });
-    if (ctunits?.state !== 'ok') return { unknown: ctunits?.why ?? `${node} gave no answer` };
-    const container = factsSchema.safeParse(ctunits.facts).data?.containers[0];
-    if (!container?.facts) return { unknown: container?.why ?? `the answer of ${node} cannot be read` };
-    const unknown = units.length < names.length ? `only ${units.length} of these services were looked up` : undefined;
-    return { unknown, failed: container.facts.filter(({ active }) => active === 'failed').map(({ name }) => name) };
-  } catch (error) {
-    if (!(error instanceof Failed)) throw error;
-    return { unknown: error.why };
-  }
+  if (units.length === 0) return new Map();
+  const answer = await unlessFailed(() => nodes.systemFacts(node, { ctunits: { containers: [{ vmid, units }] } }));
+  const ctunits = answer?.['ctunits'];
+  const facts = ctunits?.state === 'ok' ? factsSchema.safeParse(ctunits.facts).data?.containers[0].facts : undefined;
+  if (!facts) return new Map();
+  return new Map(units.map((unit) => [unit, facts.find(({ name }) => name === unit)?.active ?? 'inactive']));
 }

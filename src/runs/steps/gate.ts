@@ -37,9 +37,10 @@ export async function waitAtGate({ gate }: Pick<PlannedStep, 'gate'>, tools: Gat
     if (lacking.length > 0 && (await tools.isCancelled(evidence))) return undefined;
     const isTimeUp = clock.now() >= giveUpAt;
     const result = seen.find((answer) => answer.result !== undefined)?.result;
-    if (result !== undefined && (lacking.length === 0 || isTimeUp)) await tools.onResult(result);
+    const isInVain = lacking.some(({ gaveUp }) => gaveUp !== undefined);
+    if (result !== undefined && (lacking.length === 0 || isTimeUp || isInVain)) await tools.onResult(result);
     if (lacking.length === 0) return undefined;
-    if (gate.seconds === 0 || lacking.some(({ gaveUp }) => gaveUp !== undefined)) return evidence;
+    if (gate.seconds === 0 || isInVain) return evidence;
     if (isTimeUp) return `waited ${formatDuration(gate.seconds)} in vain: ${evidence}`;
     if (evidence !== shown?.evidence || clock.now() - shown.at >= REPEAT_LINE_MS) {
       shown = { evidence, at: clock.now() };

@@ -43,6 +43,7 @@ export class LostAnswer {
   /** `reason` says how the answer was lost. */
   async recover(reason: string): Promise<StoredStep> {
     const step = this.#step;
+    step.isInterrupted = true;
     let absentInARow = 0;
     let lastEvidence = '';
     let objection: string | undefined;

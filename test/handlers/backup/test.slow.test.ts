@@ -91,7 +91,7 @@ describe('backup test', () => {
   });
 
   test.each([
-    ['nothing else', '', true, /PASSED.*also failed in the original: modules.service/s],
+    ['nothing else', '', true, /PASSED.*as they have in the original: modules.service/s],
     [
       'another unit',
       'Service FAILED in the copy: app.service',
@@ -99,7 +99,7 @@ describe('backup test', () => {
       /FAILED in the copy: app.service.*original too: modules/s,
     ],
     ['a database', 'PostgreSQL does NOT answer in the copy', true, /PostgreSQL does NOT.*restore a copy that stays/s],
-    ['a stopped original', '', false, /could not be compared: it does not run/],
+    ['a stopped original', '', false, /PASSED.*no running original.*: modules.service/s],
   ])('with a unit that has failed in the original too, and %s', async (_, more, running, said) => {
     let card: unknown;
     await asks({ ssh: true }, ({ guest, simulator }) => {
@@ -173,17 +173,18 @@ describe('backup test', () => {
   });
 
   test('backup test of a VM only starts its copy', async () => {
-    const { steps } = await planOf('backup test', { vmid: '200' }, backedUpVm(), { nodes: fakeNodes(['ovh3'], {}) });
+    const { steps } = await planOf('backup test', { vmid: '200' }, backedUpVm());
     expect(steps.map(({ name }) => name).slice(-3)).toEqual(['start', 'stop', 'destroy']);
   });
 
-  test('is refused right before a backup job that would take the copy as well', async () => {
+  test('names a coming backup job that would take the copy as well, and no other', async () => {
     const view = backedUp();
+    const jobOfPlan = async () =>
+      (await planOf('backup test', { vmid: '103' }, view)).observations.find(({ label }) => label === 'Backup job');
     view.backupJobs = [backupJob('nightly', [], { all: true, nextRun: NOW / 1000 + 600 })];
-    const { why } = await refusalOf('backup test', { vmid: '103' }, view);
-    expect(why).toBe('Backup job nightly begins in 10 min and would back up the copy as well');
+    expect((await jobOfPlan())?.value).toContain('nightly begins in 10 min');
     view.backupJobs = [backupJob('nightly', [103], { nextRun: NOW / 1000 + 600 })];
-    expect((await planOf('backup test', { vmid: '103' }, view)).steps[0]?.name).toBe('restore');
+    expect(await jobOfPlan()).toBeUndefined();
   });
 
   test('is refused where the copy might fill the storage', async () => {
@@ -201,6 +202,7 @@ describe('backup test', () => {
     expect(plan.steps.map(({ name }) => name)).toEqual(['restore', 'start', 'check', 'ports', 'stop', 'destroy']);
     const { text, file } = goldenPlan('backup test', plan);
     await expect(text).toMatchFileSnapshot(file);
+    view.backups.push(backup(103, 1, { volid: VOLID.replace('02_30', '12_30') }));
     const older = await planOf('backup test', { vmid: '103', from: VOLID }, view, { nodes });
     expect(older.observations).toContainEqual({ label: 'Ports not compared', value: 'it is not the newest backup' });
     const blind = await planOf('backup test', { vmid: '103' }, view);
@@ -233,7 +235,7 @@ test('an archive that failed to unpack is damaged in lists, plans and alerts, un
   world.guest(117)!.running = false;
   delete world.guest(117)!.config['protection'];
   await alice.says('restore 117 overwrite:yes');
-  await alice.reads('The backup is damaged', 'test this one again');
+  await alice.reads('The backup is damaged', 'Test backup first');
 
   delete archive.damage;
   await alice.says('backup test 117');

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { DAY, toMs } from '../../basics/time-units.ts';
 import type { RequestRecord } from '../../plans/request.ts';
-import { PROOFS, provesAtLeast, type TestVerdict } from './verdict.ts';
+import { deadlineOf, END_HOUR, PROOFS, provesAtLeast, type TestVerdict } from './verdict.ts';
 
 /** What the tests of each guest have shown. Times are epoch milliseconds. */
 
@@ -16,13 +16,23 @@ export const recordSchema = z.object({
   testedAt: z.number().optional(),
   bootedAt: z.number().optional(),
   /** The last test that passed. */
-  passed: z.object({ at: z.number(), proof: z.enum(PROOFS) }).optional(),
+  passed: z.object({ at: z.number(), proof: z.enum(PROOFS), backupAt: z.number().optional() }).optional(),
   /** The last failure, until a test proves what it lacked. `count` is how many tests have failed since the first. */
   failure: z
-    .object({ at: z.number(), lacks: z.enum(PROOFS), why: z.string(), count: z.number(), backupAt: z.number() })
+    .object({
+      at: z.number(),
+      lacks: z.enum(PROOFS),
+      why: z.string(),
+      count: z.number(),
+      backupAt: z.number(),
+      causes: z.array(z.string()).optional(),
+      error: z.string().optional(),
+    })
     .optional(),
-  /** The last test ended without a verdict. */
-  unfinished: z.object({ at: z.number(), why: z.string() }).optional(),
+  /** Older backups that were chosen with `from:` and have failed. They say nothing about the newer ones. */
+  olderFailures: z.array(z.object({ at: z.number(), why: z.string(), backupAt: z.number() })).optional(),
+  /** The last test ended without a verdict. `cutOff` says that its time was up, and whether it was the night's first. */
+  unfinished: z.object({ at: z.number(), why: z.string(), cutOff: z.enum(['first', 'later']).optional() }).optional(),
 });
 
 export type TestRecord = z.infer<typeof recordSchema>;
@@ -57,33 +67,58 @@ export function isRecordOf(record: TestRecord, guest: { readonly name?: string; 
 export const hasBootedLately = (record: TestRecord | undefined, now: number): boolean =>
   record?.bootedAt !== undefined && !record.failure && now - record.bootedAt <= toMs(PROVEN_FOR_DAYS * DAY);
 
-export function withTest(
-  earlier: TestRecord | undefined,
-  {
-    endedAt: at = 0,
-    note,
-    plan,
-  }: Pick<RequestRecord, 'endedAt' | 'note'> & { plan: Pick<RequestRecord['plan'], 'intent' | 'target'> },
-  verdict: TestVerdict,
-): TestRecord {
-  const guest = { vmid: Number(plan.target.id), name: plan.target.name, mac: plan.target.identity ?? '' };
-  const before = earlier && isRecordOf(earlier, guest) ? earlier : undefined;
-  if (verdict.state === 'unfinished')
-    return { ...before, ...guest, unfinished: { at, why: note.split('\n')[0] ?? '' } };
+type EndedTest = Pick<RequestRecord, 'endedAt' | 'note'> & { plan: Pick<RequestRecord['plan'], 'intent' | 'target'> };
 
-  const record = { ...before, ...guest, testedAt: at, unfinished: undefined };
+const MAX_OLDER_FAILURES = 20;
+
+function recordBefore(earlier: TestRecord | undefined, { plan: { target } }: EndedTest): TestRecord {
+  const guest = { vmid: Number(target.id), name: target.name, mac: target.identity ?? '' };
+  return earlier && isRecordOf(earlier, guest) ? { ...earlier, ...guest } : guest;
+}
+
+export function withTest(earlier: TestRecord | undefined, test: EndedTest, verdict: TestVerdict): TestRecord {
+  const { endedAt: at = 0, note, plan } = test;
+  const before = recordBefore(earlier, test);
+  if (verdict.state === 'unfinished') return { ...before, unfinished: { at, why: note.split('\n')[0] ?? '' } };
+
   const backupAt = Number(Reflect.get(plan.intent, 'at') ?? 0);
+  const olderFailures = before.olderFailures?.filter((older) => older.backupAt !== backupAt);
+  if (verdict.state === 'failed' && Reflect.get(plan.intent, 'isOlder') === true) {
+    const all = [...(olderFailures ?? []), { at, why: verdict.why, backupAt }];
+    return { ...before, olderFailures: all.slice(-MAX_OLDER_FAILURES) };
+  }
+  const record = { ...before, olderFailures, testedAt: at, unfinished: undefined };
   const { failure } = record;
   if (verdict.state === 'failed') {
-    const { lacks, why } = verdict;
-    return { ...record, failure: { at, lacks, why, backupAt, count: (failure?.count ?? 0) + 1 } };
+    const { causes, error, lacks, why } = verdict;
+    const count = (failure?.count ?? 0) + 1;
+    return { ...record, failure: { at, lacks, why, causes: [...causes], error, backupAt, count } };
   }
   // A test that looks less far, or at an older backup, does not disprove a failure.
-  const isDisproved = failure && provesAtLeast(verdict.proof, failure.lacks) && backupAt >= failure.backupAt;
+  const isDisproved = failure && disproves(verdict, failure) && backupAt >= failure.backupAt;
   return {
     ...record,
-    passed: { at, proof: verdict.proof },
+    passed: { at, proof: verdict.proof, backupAt },
     bootedAt: provesAtLeast(verdict.proof, 'booted') ? at : record.bootedAt,
     failure: isDisproved ? undefined : failure,
+  };
+}
+
+/** A check that could not compare its failed units still shows that all others work. */
+function disproves(
+  { proof, uncompared }: Extract<TestVerdict, { state: 'passed' }>,
+  { causes = [], lacks }: NonNullable<TestRecord['failure']>,
+): boolean {
+  return provesAtLeast(proof, lacks) || (uncompared !== undefined && !causes.some((unit) => uncompared.includes(unit)));
+}
+
+/** A test that was stopped when its time was up is no failure. */
+export function withCutOffTest(earlier: TestRecord | undefined, test: EndedTest, isFirst: boolean): TestRecord {
+  const job = deadlineOf(test.plan)?.job;
+  const when = job === undefined ? `at 0${END_HOUR}:00` : `before backup job ${job}`;
+  const why = `Its test had not ended ${when}, and was stopped`;
+  return {
+    ...recordBefore(earlier, test),
+    unfinished: { at: test.endedAt ?? 0, why, cutOff: isFirst ? 'first' : 'later' },
   };
 }

@@ -1,13 +1,21 @@
 import { z } from 'zod';
 import { cachePerObject } from '../../basics/cache-per-object.ts';
-import { MINUTE, toMs } from '../../basics/time-units.ts';
+import { HOUR, MINUTE, toMs } from '../../basics/time-units.ts';
 import type { Log } from '../../log.ts';
+import type { RequestRecord } from '../../plans/request.ts';
 import { readJsonSetting } from '../../store/json-setting.ts';
 import { readScheduleMemory } from '../../store/schedule-memory.ts';
 import type { Store } from '../../store/store.ts';
 import { KeyedQueue } from '../../waiting/keyed-queue.ts';
-import { type BackupTests, recordSchema, scheduleMemorySchema, type TestRecord, withTest } from './records.ts';
-import { BACKUP_TEST, judgeTest, TEST_SCHEDULE } from './verdict.ts';
+import {
+  type BackupTests,
+  recordSchema,
+  scheduleMemorySchema,
+  type TestRecord,
+  withCutOffTest,
+  withTest,
+} from './records.ts';
+import { BACKUP_TEST, deadlineOf, judgeTest, TEST_SCHEDULE } from './verdict.ts';
 
 /** Derives the records from the stored requests, also those of earlier releases, and keeps them, since they outlive those. */
 
@@ -66,13 +74,24 @@ async function withNewTests(stored: Stored, { clock, store }: TestRecordParts, c
   if (unseen.length === 0) return stored;
   const byVmid = new Map(stored.guests.map((record) => [record.vmid, record]));
   for (const request of unseen) {
-    const verdict = judgeTest(request.plan, await store.steps(request.id));
-    // A cancelled test is no failure: stopping it may be what has ended its task.
-    if (verdict.state !== 'passed' && (await store.stopAsked(request.id))) continue;
     const vmid = Number(request.plan.target.id);
-    byVmid.set(vmid, withTest(byVmid.get(vmid), request, verdict));
+    const record = await withEndedTest(byVmid.get(vmid), request, store);
+    if (record) byVmid.set(vmid, record);
   }
   const until = Math.min(clock.now(), Math.max(...ended.map(({ endedAt = 0 }) => endedAt)));
   const seen = ended.filter(({ endedAt = 0 }) => endedAt >= until - OVERLAP_MS).map(({ id }) => id);
   return { until, seen, guests: [...byVmid.values()] };
+}
+
+/** Tests that begin this close together are of the same night. */
+const NIGHT_MS = toMs(12 * HOUR);
+
+async function withEndedTest(record: TestRecord | undefined, test: RequestRecord, store: TestRecordParts['store']) {
+  const { cluster, createdAt, endedAt = 0, id, plan, requester } = test;
+  const verdict = judgeTest(plan, await store.steps(id));
+  if (verdict.state === 'passed' || !(await store.stopAsked(id))) return withTest(record, test, verdict);
+  // A cancelled test is no failure: stopping it may be what has ended its task.
+  if (endedAt < (deadlineOf(plan)?.at ?? Infinity)) return record;
+  const ofNight = await store.requests({ cluster, requester, commands: [BACKUP_TEST], since: createdAt - NIGHT_MS });
+  return withCutOffTest(record, test, !ofNight.some((other) => other.createdAt < createdAt));
 }

@@ -37,8 +37,10 @@ export function testStandings(guests: readonly TestedGuest[], { records, refusal
   });
 }
 
-export function failedTestOutcome(guest: NonNullable<Outcome['guest']>, why: string) {
-  return { question: 'backup-test', guest, state: 'bad', why, alertKey: `guest/${guest.vmid}/backup-test` } as const;
+export function failedTestOutcome(guest: NonNullable<Outcome['guest']>, failure: NonNullable<TestRecord['failure']>) {
+  const { causes: reasons, why } = failure;
+  const alertKey = `guest/${guest.vmid}/backup-test`;
+  return { question: 'backup-test', guest, state: 'bad', why, reasons, alertKey } as const;
 }
 
 /** Says in a phrase how the guest stands, such as `booted Tue 04:52`. */

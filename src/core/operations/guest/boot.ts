@@ -13,6 +13,7 @@ const EVIDENCE: Readonly<Record<SignOfBoot, string>> = {
   refused: 'may not be asked by the bot',
   silent: 'does not answer',
   skipped: 'cannot be asked while the VM is locked',
+  off: 'cannot answer, since the VM has stopped',
   unknown: 'cannot be reached',
 };
 
@@ -23,6 +24,7 @@ export const VM_BOOTED = {
     return {
       state: agent === 'answers' || agent === 'refused' ? 'done' : 'absent',
       evidence: `the guest agent of VM ${vm.vmid} ${EVIDENCE[agent]}`,
+      ...(agent === 'off' && { gaveUp: 'the VM has stopped' }),
       result: { agent } satisfies BootResult,
     };
   },

@@ -16,7 +16,7 @@ import { guestPrivileges } from '../privileges.ts';
 
 declare module '../../plans/probe.ts' {
   interface Probes {
-    /** With `orBlank`, the blank VM that a broken restore leaves is the same guest, although it has no mark. */
+    /** With `orBlank`, the blank guest that a broken restore leaves is the same guest, although it has no mark. */
     'guest-gone': GuestLocation & { readonly identity: string; readonly orBlank?: true };
   }
 }
@@ -106,8 +106,8 @@ export const DESTROY_GUEST = {
   },
 } satisfies Operation<'guest-gone'>;
 
-/** Such a VM has no disk, name or lock. One that somebody has created has at least its `smbios1`. */
-const isBlank = (config: GuestConfig) => Object.keys(config).every((key) => key === 'memory' || key === 'digest');
+/** Such a guest has no disk, name or lock. One that somebody has created has at least its `smbios1` or `rootfs`. */
+const isBlank = (config: GuestConfig) => Object.keys(config).every((key) => ['memory', 'meta', 'digest'].includes(key));
 
 function isSameGuest(config: GuestConfig, identity: string, trace: TimedTrace): boolean {
   const hasMark = matchesMark(config['description'], identity, trace);

@@ -1,8 +1,9 @@
+import { INTERRUPTED } from '../../backups/unpack-failures.ts';
 import { MINUTE } from '../../basics/time-units.ts';
 import { startChange, stopChange } from '../../changes/common-changes.ts';
 import type { CurrentGuest, GuestLocation } from '../../cluster/guest-lookup.ts';
 import type { ByHand, ByHandFacts } from '../../commands/by-hand.ts';
-import type { ApiCall, GuestType, PlannedStep, Probe } from '../../plans/plan.ts';
+import type { ApiCall, GuestType, PlannedStep, Probe, UndoCall } from '../../plans/plan.ts';
 import type { PowerResult } from '../../plans/power-results.ts';
 import type { ProbeAnswer, TimedTrace } from '../../plans/probe.ts';
 import { apiPath } from '../../pve/api-path.ts';
@@ -21,7 +22,8 @@ import { guestPrivileges } from '../privileges.ts';
 
 declare module '../../plans/probe.ts' {
   interface Probes {
-    'guest-running': GuestLocation & { readonly want: boolean };
+    /** With `isOffline`, a VM counts as started only if its task has ended well. */
+    'guest-running': GuestLocation & { readonly want: boolean; readonly isOffline?: true };
     /** A reboot leaves no state to check. The only proof is a task of the bot's token that started after the step did. */
     'guest-task': GuestLocation & { readonly task: string };
   }
@@ -40,9 +42,27 @@ export function startStep(
     repeat: 'refused',
     settle: { probe: runningProbe(guest), seconds: options.seconds ?? 90 },
   };
-  if (!options.undo) return step;
+  return options.undo ? { ...step, undo: [stopAgain(guest, true)] } : step;
+}
+
+/**
+ * Makes the start of a VM without network fail with its task. Proxmox takes the links down late in that task, so a VM that
+ * runs all the same may be connected (recorded on Proxmox VE 9.2). The undo stops it.
+ */
+export function keptOffline(guest: GuestRef, start: PlannedStep): PlannedStep {
+  const { node, type, vmid } = guest;
+  // A container's link is never put on its bridge.
+  if (type === 'lxc') return start;
+  return {
+    ...start,
+    probe: { kind: 'guest-running', node, type, vmid, want: true, isOffline: true },
+    undo: start.undo ?? [stopAgain(guest, false)],
+  };
+}
+
+function stopAgain(guest: GuestRef, needsMarker: boolean): UndoCall {
   const says = `Stopping ${guestLabel(guest)}`;
-  return { ...step, undo: [{ says, call: powerCall(guest, 'stop'), probe: stoppedProbe(guest), needsMarker: true }] };
+  return { says, call: powerCall(guest, 'stop'), probe: stoppedProbe(guest), needsMarker };
 }
 
 function powerCall({ node, type, vmid }: GuestRef, verb: string, params: ApiCall['params'] = {}): ApiCall {
@@ -102,6 +122,9 @@ const POWER_TASKS = {
   qemu: { on: ['qmstart', 'qmreboot', 'qmreset', 'hastart'], off: ['qmstop', 'qmshutdown', 'hastop'] },
 } as const;
 
+const MAY_BE_CONNECTED =
+  'The VM ran all the same, perhaps on the network: Proxmox disconnects it only late in that task. That says nothing about its backup.';
+
 export const POWER_GUEST = {
   steps: { startStep, stopStep, shutdownStep },
   undo: ['guest-running'],
@@ -141,6 +164,8 @@ export const POWER_GUEST = {
       const haState = status.ha?.managed ? (status.ha.state ?? 'unknown') : undefined;
       return followOrder(cluster, { ...spot, want: wanted.want, haState }, absent, trace);
     }
+    if (wanted.isOffline && !hasSucceeded)
+      return { ...probeAnswer('partial', evidence, task?.upid), aftermath: MAY_BE_CONNECTED, result: INTERRUPTED };
     return probeAnswer(hasSucceeded ? 'done' : 'already', evidence, task?.upid);
   },
 } satisfies Operation<'guest-running'>;

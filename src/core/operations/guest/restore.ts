@@ -51,11 +51,15 @@ export function restoreStep(guest: GuestRef, volid: string, params: ApiCall['par
     undo: [destroyCreatedGuest(guest)],
     byHand: [
       `ssh root@${node} ${tool} unlock ${vmid}`,
-      `ssh root@${node} ${tool} destroy ${vmid} --purge 1`,
+      type === 'qemu' ? destroyUnlessDisksTakenIn(guest) : `ssh root@${node} pct destroy ${vmid} --purge 1`,
       `ssh root@${node} pvesm list ${asText(params['storage'])} --vmid ${vmid}`,
     ],
   };
 }
+
+/** The rescan at the end of a VM's restore may have taken in disks of others. The line prints those, and then deletes nothing. */
+const destroyUnlessDisksTakenIn = ({ node, vmid }: GuestRef): string =>
+  `ssh root@${node} "sh -c 'qm config ${vmid} | grep ^unused || qm destroy ${vmid} --purge 1'"`;
 
 /** The description that a restore sends replaces the notes in the backup, so the writer has to add them. */
 export const withNotesOf = (volid: string, node: string, restore: PlannedStep<ApiCall>): PlannedStep<ApiCall> => ({
@@ -64,15 +68,15 @@ export const withNotesOf = (volid: string, node: string, restore: PlannedStep<Ap
 });
 
 /**
- * Lets the undo also remove the blank VM that a broken restore leaves. That is only for a number that was never a
+ * Lets the undo also remove the blank guest that a broken restore leaves. That is only for a number that was never a
  * guest's, since the jobs and replicas of the number go with it.
  */
-export const withBlankVmRemoved = (restore: PlannedStep<ApiCall>): PlannedStep<ApiCall> => ({
-  ...restore,
-  undo: (restore.undo ?? []).map((undo) =>
-    undo.probe.kind === 'guest-gone' ? { ...undo, probe: { ...undo.probe, orBlank: true } } : undo,
-  ),
-});
+export function withBlankGuestRemoved(step: PlannedStep): PlannedStep {
+  const undo = step.undo?.map((call) =>
+    call.probe.kind === 'guest-gone' ? { ...call, probe: { ...call.probe, orBlank: true as const } } : call,
+  );
+  return undo ? { ...step, undo } : step;
+}
 
 function archiveParams(type: GuestRef['type'], volid: string): ApiCall['params'] {
   if (type === 'lxc') return { restore: 1, ostemplate: volid };
@@ -81,7 +85,7 @@ function archiveParams(type: GuestRef['type'], volid: string): ApiCall['params']
 
 export const RESTORE_GUEST = {
   steps: { restoreStep },
-  undo: ['guest-gone'],
+  undo: ['guest-gone', 'node-verb'],
   privileges: [
     guestPrivileges('VM.Allocate', 'VM.Backup', 'VM.Config.Disk', 'VM.Config.Network', 'VM.Config.Options'),
     DISK_SPACE_PRIVILEGE,

@@ -83,7 +83,7 @@ describe('a bot that is away for hours while a copy runs', () => {
       const { config } = world.guest(101)!;
       config['net0'] = String(config['net0']).replace(',link_down=1', '');
     });
-    expect((await world.request()).left.join()).toContain('Removing the copy 101');
+    expect((await world.request()).left.join()).toContain('The copy 101 stays');
     expect(world.guest(101)).toMatchObject({ running: true });
   });
 });
@@ -121,14 +121,19 @@ describe('a copy whose agent stays silent', () => {
     expect(await world.store.incidents({ states: ['open'] })).toEqual([]);
   });
 
-  test('can be accepted', async () => {
-    const { world } = await afterFailure();
+  test('can be accepted, which does not cover another reason', async () => {
+    const { world, copies } = await afterFailure();
     const [alert] = await world.store.incidents({ states: ['open'] });
     await world.alice.says(`alert silence id:${alert?.id} reason:"it asks for a passphrase"`);
     await world.alice.runsIt('passphrase');
     await world.becomes('done', 'alert silence');
     await passes(world, MINUTE);
     expect(await isGreen(world)).toEqual([true, true, true, true]);
+    Object.assign(copies, { startFails: 'no CPU' });
+    await typesTest(world);
+    await passes(world, MINUTE);
+    expect(await isGreen(world)).toEqual([false, false, false, false]);
+    expect(JSON.stringify(world.slack.messages(OPS))).toContain('the copy did not start');
   });
 
   test('says nothing about a new guest with that number', async () => {

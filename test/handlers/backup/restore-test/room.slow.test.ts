@@ -30,11 +30,12 @@ test.each<[string, (world: World) => void, RegExp]>([
   expect(await scheduleRuns(world)).toEqual({ tested: 0, why: expect.stringMatching(why) });
 });
 
-test('a guest whose test would always run past 07:00 is named', async () => {
+test('a guest is tested however large its backup is listed', async () => {
   const world = await openSite([vm(100, 'erp')], SCHEDULED);
   for (const backup of world.simulator.backups.of(100)) backup.size = 400 * GIB;
+  world.simulator.world.state.storages.get('local-lvm')!.total = 4000 * GIB;
   await untilNight(world);
-  expect(await scheduleRuns(world)).toEqual({ tested: 0, why: expect.stringContaining('past 07:00') });
+  expect(await scheduleRuns(world)).toEqual({ tested: 1, why: undefined });
 });
 
 test('a night that was missed is not made up for by day', async () => {

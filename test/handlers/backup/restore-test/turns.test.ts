@@ -22,6 +22,9 @@ test.each<[string, (Partial<TestRecord> | undefined)[], number[]]>([
   ['a small site has one test a night', [tested(0), undefined], []],
   ['a second try that fails is not that one', [tested(0, 2), undefined], [1]],
   ['a guest that is late comes all the same', [tested(0), tested(27), tested(28)], [2]],
+  ['a guest that a whole night was too short for rests', [{ unfinished: { at: NOW - DAY, why: '', cutOff: 'first' } }], []],
+  ['for one round', [{ unfinished: { at: NOW - 21 * DAY, why: '', cutOff: 'first' } }], [0]],
+  ['one that another test left too little time goes first', [undefined, tested(1, 1), { unfinished: { at: NOW - DAY, why: '', cutOff: 'later' } }], [2, 1, 0]],
   ['a test without a verdict lets the others go first', [{ unfinished: { at: NOW - DAY, why: '' } }, tested(22)], [1, 0]],
 ])('%s', (_, known, tonight) => {
   const records = new Map(known.flatMap((one, vmid) => (one ? [[vmid, { vmid, name: '', mac: '', ...one }] as const] : [])));

@@ -160,8 +160,10 @@ describe('a VM', () => {
 
   test('whose args open something on the node is not started as a copy', async () => {
     const tied = worldWith('args: -drive file=/dev/sdb,format=raw');
-    expect((await refusalOf('backup test', { vmid: '200' }, tied)).why).toContain('would share args');
-    await planOf('backup test', { vmid: '200' }, worldWith('args: -cpu host,+invtsc'));
+    expect((await refusalOf('vm restore', { vmid: '200', start: 'yes' }, tied)).why).toContain('would share args');
+    expect((await planOf('backup test', { vmid: '200' }, tied)).intent).toMatchObject({ start: false });
+    const harmless = worldWith('args: -cpu host,+invtsc');
+    expect((await planOf('backup test', { vmid: '200' }, harmless)).intent).toMatchObject({ start: true });
   });
 
   test('whose copy is connected is said to be so, and nobody is told to just start it', async () => {

@@ -10,28 +10,32 @@ describe('units have failed in the copy out of a backup', () => {
     original({ facts: Object.entries(states).map(([name, active]) => ({ name, active })) });
   const both = ['a.service', 'b.service'];
 
+  const uncompared = { uncompared: both };
+
   // biome-ignore format: this is a table
-  test.each<[string, string[], object | Error | undefined, RegExp]>([
-    ['none has', [], units({}), /^checked$/],
-    ['both have in the original too', both, units({ 'a.service': 'failed', 'b.service': 'failed' }), /^only units failed/],
-    ['one has', both, units({ 'a.service': 'failed', 'b.service': 'active' }), /^refused.*copy: b.service\nFailed in the original too: a.service$/],
-    ['neither has', both, units({}), /^refused.*a.service, b.service$/],
-    ['their names cannot be looked up', ['a b'], undefined, /^refused.*such names$/s],
-    ['the node does not answer', both, failed('silent'), /^refused.*compared: silent$/s],
-    ['it says nothing of units', both, {}, /^refused.*no answer$/s],
-    ['it cannot read them', both, { ctunits: { state: 'failed', why: 'busy' } }, /^refused.*compared: busy$/s],
-    ['it lists no container', both, { ctunits: { state: 'ok', facts: { containers: [] } } }, /^refused.*cannot be read$/s],
-    ['it says nothing of the container', both, original({}), /^refused.*cannot be read$/s],
-    ['a unit has no state', both, original({ facts: [{ name: 'a.service' }] }), /^refused.*cannot be read$/s],
-    ['the original is off', both, original({ why: 'stopped' }), /^refused.*compared: stopped$/s],
-    ['the answer has another shape', both, original({ facts: 1 }), /^refused.*cannot be read$/s],
+  test.each<[string, string[], object | Error | undefined, object]>([
+    ['none has', [], units({}), {}],
+    ['both have in the original too', both, units({ 'a.service': 'failed', 'b.service': 'failed' }), {}],
+    ['one has', both, units({ 'a.service': 'failed', 'b.service': 'active' }), { onlyInCopy: ['b.service'], why: 'Service FAILED in the copy: b.service\nFailed in the original too: a.service' }],
+    ['neither has', both, units({}), { onlyInCopy: both, why: 'Service FAILED in the copy: a.service, b.service' }],
+    ['a share is not mounted', ['mnt-nas.mount'], units({ 'mnt-nas.mount': 'active' }), { mounts: ['mnt-nas.mount'] }],
+    ['a mount of the kernel is not', ['dev-mqueue.mount'], units({}), { onlyInCopy: ['dev-mqueue.mount'], why: 'Service FAILED in the copy: dev-mqueue.mount' }],
+    ['their names cannot be looked up', ['a b'], undefined, { uncompared: ['a b'] }],
+    ['the node does not answer', both, failed('silent'), uncompared],
+    ['it says nothing of units', both, {}, uncompared],
+    ['it cannot read them', both, { ctunits: { state: 'failed', why: 'busy' } }, uncompared],
+    ['it lists no container', both, { ctunits: { state: 'ok', facts: { containers: [] } } }, uncompared],
+    ['it says nothing of the container', both, original({}), uncompared],
+    ['a unit has no state', both, original({ facts: [{ name: 'a.service' }] }), uncompared],
+    ['the original is off', both, original({ why: 'stopped' }), uncompared],
+    ['the answer has another shape', both, original({ facts: 1 }), uncompared],
   ])('%s', async (_, failedUnits, facts, outcome) => {
     const nodes = { systemFacts: inTurn(facts ? [facts] : []) };
-    const said = await compareUnitsWithOriginal({ says: 'checked', result: { failedUnits } }, CT, nodes as never, CT).then(
-      ({ says }) => says,
-      ({ failure }) => `${failure.sent}: ${plainFailure(failure).why}`,
+    const found = await compareUnitsWithOriginal({ result: { failedUnits } }, CT, nodes as never, CT).then(
+      ({ result }) => result,
+      ({ failure, result }) => ({ ...result, why: plainFailure(failure).why }),
     );
-    expect(said).toMatch(outcome);
+    expect(found).toEqual({ failedUnits, ...outcome });
   });
 
   test('the node of the original is asked for as many as it takes, and a bug in that is no answer', async () => {

@@ -8,7 +8,7 @@ const request = (backupAt: number, identity = 'BC:24:11:00:00:01') => ({
   plan: { intent: { at: backupAt }, target: { kind: 'guest', id: '101', name: 'erp', identity } as const },
 });
 const passed = (proof: Proof): TestVerdict => ({ state: 'passed', proof });
-const silent: TestVerdict = { state: 'failed', lacks: 'booted', why: 'silent' };
+const silent: TestVerdict = { state: 'failed', lacks: 'booted', why: 'silent', causes: ['agent'] };
 
 // biome-ignore format: this is a table
 test.each([
@@ -27,4 +27,13 @@ test('a boot counts for 31 days, unless a test has failed since', () => {
   const end = 1000 + 31 * 86_400_000;
   expect([hasBootedLately(booted, end), hasBootedLately(booted, end + 1)]).toEqual([true, false]);
   expect(hasBootedLately(withTest(booted, request(60), silent), 2000)).toBe(false);
+});
+
+// biome-ignore format: this is a table
+test.each([
+  ['ends if only other units fail', ['dev-hugepages.mount'], undefined],
+  ['stays while that unit fails', ['nginx.service'], 1],
+])('the failure of a unit, once its original is off, %s', (_, uncompared, failures) => {
+  const failed = withTest(undefined, request(50), { state: 'failed', lacks: 'services', why: '', causes: ['nginx.service'] });
+  expect(withTest(failed, request(60), { state: 'passed', proof: 'booted', uncompared }).failure?.count).toBe(failures);
 });

@@ -12,10 +12,15 @@ const VM = [restore, startStep(vm), stopStep(vm)];
 const AWAITED = VM.with(2, { ...stopStep(vm), gate: { probes: [], seconds: 600 } } as never);
 
 const row = (name: string, state: StepRecord['state'], more: Partial<StepRecord> = {}): StepRecord => ({
-  ...{ name, state, says: '', note: '', sent: 1 },
+  ...{ name, state, says: '', note: '', sent: 1, upid: 'UPID' },
   ...more,
 });
 const started = [row('restore', 'undone'), row('start', 'undone')];
+const CHECKED = CT.toSpliced(2, 0, { ...stopStep(vm), name: 'check' });
+const check = (state: StepRecord['state'], result?: StepRecord['result']) => [
+  ...started,
+  row('check', state, { result }),
+];
 const agent = (says: string) => [...started, row('stop', 'failed', { result: { agent: says } })];
 
 // biome-ignore format: this is a table
@@ -32,7 +37,15 @@ test.each<[string, PlannedStep[], StepRecord[], object]>([
   ['so may the restore', VM, [row('restore', 'failed')], { lacks: 'unpacked' }],
   ['but not by losing its storage', VM, [row('restore', 'failed', { result: 'storage-away' })], { state: 'unfinished' }],
   ['a call that was never sent is no failure', VM, [row('restore', 'failed', { sent: 0 })], { state: 'unfinished' }],
-  ['nor is an unknown result', VM, [row('restore', 'in-doubt')], { state: 'unfinished' }],
+  ['nor is one that was refused before it became a task', VM, [row('restore', 'failed', { upid: undefined })], { state: 'unfinished' }],
+  ['nor an interrupted step', VM, [row('restore', 'undone'), row('start', 'failed', { result: 'interrupted' })], { state: 'unfinished' }],
+  ['a copy that stops by itself has not booted', CT, [...started, row('stop', 'failed', { result: 'copy-stopped' })], { lacks: 'booted' }],
+  ['a unit that fails only in the copy is named', CHECKED, check('failed', { exit: 1, onlyInCopy: ['nginx.service'] }), { why: 'nginx.service failed in the copy' }],
+  ['so is a database', CHECKED, check('failed', { exit: 1, output: ['PostgreSQL does NOT answer in the copy'] }), { causes: ['PostgreSQL'] }],
+  ['a check that has not run says nothing', CHECKED, check('failed'), { state: 'unfinished' }],
+  ['units that could not be compared leave a boot', CHECKED, check('done', { uncompared: ['a.service'] }), { proof: 'booted' }],
+  ['a check that passes proves the services', CHECKED, check('done', { failedUnits: [] }), { proof: 'services' }],
+  ['an unknown result is no failure', VM, [row('restore', 'in-doubt')], { state: 'unfinished' }],
 ])('%s', (_, steps, rows, verdict) => {
   expect(judgeTest({ steps }, rows)).toMatchObject(verdict);
 });
