@@ -1,5 +1,6 @@
 import { isAccepted } from '../../../src/core/alerts/accepted.ts';
 import {
+  bootedGuestLines,
   bootSummary,
   describeBootCount,
   describeStanding,
@@ -41,6 +42,7 @@ export async function withTestsOfAll(
   const summary = isScheduled
     ? bootSummary(standings, scene)
     : { lines: linesAtMost(unprovenLines(failed, scene), MAX_FAILURE_LINES), details: [] };
+  const folded = [...summary.details, ...bootedGuestLines(standings, scene.now)];
   const isOnlyProblem = open.length > 0 && card.tone !== 'warning';
   const hasBooted = standings.some(({ record }) => record?.bootedAt);
   const title = `Backup test FAILED for ${open.length} of ${countOf(guests.length, 'guest')}: cluster ${context.reader.name}`;
@@ -48,7 +50,7 @@ export async function withTestsOfAll(
     ...card,
     ...(isOnlyProblem && { title, tone: 'warning' }),
     lines: beforeAdvice(card, summary.lines),
-    ...(summary.details.length > 0 && { details: [...(card.details ?? []), ...summary.details] }),
+    ...(folded.length > 0 && { details: [...(card.details ?? []), ...folded] }),
     ...(!isScheduled && hasBooted && { footer: `${describeBootCount(standings, scene.now)}.` }),
   };
 }

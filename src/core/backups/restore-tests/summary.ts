@@ -76,6 +76,12 @@ export function unprovenLines(standings: readonly TestStanding[], scene: Scene):
   });
 }
 
+/** Names the guests that the count of `describeBootCount` stands for. There is no line without any. */
+export function bootedGuestLines(standings: readonly TestStanding[], now: number): string[] {
+  const names = standings.filter(({ record }) => hasBootedLately(record, now)).map(({ guest }) => vmidAndName(guest));
+  return names.length > 0 ? [`Booted from a backup: ${listAtMost(names, MAX_FOLDED)}`] : [];
+}
+
 const MAX_SHOWN = 6;
 const MAX_FOLDED = 40;
 

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import type { DetectedNews } from '../../../../../src/core/alerts/news.ts';
 import {
   noteLateReplication,
   returnedSendersToAsk,
@@ -57,7 +58,10 @@ test.each<[string, boolean, number, (memory: HaMemory) => unknown]>([
 ])('if %s, the disk of a guest that HA moves is in doubt: %s', (_, isInDoubt, movedAt, happens) => {
   const memory = returnedNode();
   happens(memory);
-  noteLateReplication({ memory, at: T + movedAt } as HaContext, 103, 'a', 'b');
+  const reported: DetectedNews[] = [];
+  const context = { memory, at: T + movedAt, world: { guests: {} }, report: (news: DetectedNews) => reported.push(news) };
+  noteLateReplication(context as unknown as HaContext, 103, 'a', 'b');
+  expect(reported).toMatchObject(isInDoubt ? [{ kind: 'disk-in-doubt', severity: 'error', node: 'b' }] : []);
   expect(memory.nodes['a']?.disksInDoubt).toEqual(isInDoubt ? [{ vmid: 103, node: 'b' }] : undefined);
 });
 
