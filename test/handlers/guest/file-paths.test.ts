@@ -101,6 +101,8 @@ describe('a path', () => {
     '/srv/app/tls.pem',
     '/srv/app/tls.key~',
     '/home/bob/.ssh/id_ed25519',
+    '/var/backups/bascule/before-upgrade-2027-01-11-101500.gz.keys',
+    '/root/bot.gz.keys.bak',
     '/home/bob/.ssh/work',
     '/root/id_rsa.old',
     '/etc/ssh/ssh_host_ed25519_key',
