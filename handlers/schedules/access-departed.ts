@@ -1,16 +1,19 @@
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import { HOUR, toMs } from '../../src/core/basics/time-units.ts';
-import { hasElapsed } from '../../src/core/clock.ts';
-import { defineSchedule, type ScheduleContext } from '../../src/core/commands/schedule.ts';
+import { DAY, toMs } from '../../src/core/basics/time-units.ts';
+import { type Departure, defineSchedule, type ScheduleContext } from '../../src/core/commands/schedule.ts';
+import { unlessFailed } from '../../src/core/failure.ts';
 import { parseStamp } from '../../src/core/plans/plan.ts';
 import { OPEN_REQUEST_STATES } from '../../src/core/plans/request.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { cardText, commandText, untyped } from '../../src/core/text/card-text.ts';
 import { isGrantActive } from '../ssh/github/key-changes.ts';
 import { kindAndVmid } from '../ssh/grants/granted-guest.ts';
+import { readGrantHistory } from '../ssh/grants/history.ts';
+import { otherPlacesOfKeys } from '../ssh/grants/known-findings.ts';
+import { pauseSchema } from '../ssh/grants/memories.ts';
 import { queuedForGrant, readHeldAccess } from '../ssh/grants/plan-revoke.ts';
-import { personNames, requestClosing } from './access/closing.ts';
+import { isPauseOver, nextPause, personNames, requestClosing, whyClosingFailed } from './access/closing.ts';
 
 const NAME = 'access-departed';
 
@@ -22,64 +25,115 @@ export const accessDeparted = defineSchedule({
   budget: 200,
   runsWithoutChannel: true,
   isCheck: true,
+  // Its first round marks the upgrade.
+  runsAtStart: true,
   run: (context) => run(context),
 });
 
-/** For each person and guest, when the bot last asked. */
-const memorySchema = z.record(z.string(), z.number());
+const trySchema = pauseSchema.extend({ request: z.string().optional(), why: z.string().optional() });
 
-/** The bot waits this long after a refusal or a failed run. */
-const RETRY_AFTER_MS = toMs(6 * HOUR);
+const leaverSchema = z.object({
+  /** By guest and read-only mode. */
+  tries: z.record(z.string(), trySchema),
+  /** The guests whose grants the bot has asked to end, and what else that disables. */
+  guests: z.array(z.string()),
+  disabled: z.array(z.string()),
+  /** Where else their keys were seen. */
+  places: z.string().optional(),
+});
+type Leaver = z.infer<typeof leaverSchema>;
+
+/** `since` is the first round. Until then a leaver could be given a grant on purpose, and such a grant stays. */
+const memorySchema = z.object({ since: z.number(), leavers: z.record(z.string(), leaverSchema) });
 
 async function run(context: ScheduleContext): Promise<void> {
-  const { clock } = context;
-  const recalled = (await context.recall(memorySchema)) ?? {};
-  const memory: typeof recalled = {};
-  for (const { person, at } of await context.departures()) {
-    const ending: Grant[] = [];
-    for (const grant of await findGrantsToEnd(person, at, context)) {
-      const key = `${person}/${grant.vmid}/${context.isReadOnly}`;
-      const askedAt = recalled[key];
-      const isDue = askedAt === undefined || hasElapsed(RETRY_AFTER_MS, askedAt, clock.now());
-      memory[key] = isDue ? clock.now() : askedAt;
-      if (isDue && (await requestClosing(grant, true, context)).request) ending.push(grant);
-    }
-    if (ending.length > 0) await postEnd(person, at, ending, context);
+  const recalled = await context.recall(memorySchema);
+  const memory: z.infer<typeof memorySchema> = { since: recalled?.since ?? context.clock.now(), leavers: {} };
+  for (const departure of await context.departures()) {
+    const key = `${departure.person}/${departure.at}`;
+    const before = recalled?.leavers[key];
+    const leaver = structuredClone(before) ?? (await noteLeaver(departure, context));
+    await endGrants(await findGrantsToEnd(departure, memory.since, context), leaver, context);
+    memory.leavers[key] = leaver;
+    const isWorthTelling = leaver.guests.length > 0 || leaver.places !== undefined;
+    if (isWorthTelling && !isDeepStrictEqual(leaver, before)) await postEnd(departure, leaver, context);
   }
   if (!isDeepStrictEqual(memory, recalled)) await context.remember(memory);
 }
 
-/** Lists one grant for each guest. What was granted after the person left was granted in that knowledge, and stays. */
-async function findGrantsToEnd(person: string, leftAt: number, context: ScheduleContext): Promise<readonly Grant[]> {
-  const { clock, cluster, kept } = context;
-  const held = await readHeldAccess(kept, { person, cluster });
-  const waiting = held.queued.filter(({ kind }) => kind === 'grant').map(({ grant }) => grant);
-  const grants = [...held.grants, ...waiting].filter(
-    (grant) =>
-      isGrantActive(grant, clock.now()) &&
-      parseStamp(grant.from) <= leftAt &&
-      queuedForGrant(held, grant)?.kind !== 'revoke',
-  );
-  if (grants.length === 0) return [];
-  const asked = (await context.requests(OPEN_REQUEST_STATES)).filter(
-    ({ actor, options }) => actor.id === NAME && options['person'] === person,
-  );
-  const byGuest = new Map(grants.map((grant) => [String(grant.vmid), grant]));
-  for (const { options } of asked) byGuest.delete(options['vmid'] ?? '');
-  return [...byGuest.values()];
+/** Somebody who left long ago is no news. */
+async function noteLeaver({ person, at }: Departure, context: ScheduleContext): Promise<Leaver> {
+  const leaver = { tries: {}, guests: [], disabled: [] };
+  if (context.clock.now() - at > toMs(DAY)) return leaver;
+  const login = (await context.people()).find(({ id }) => id === person)?.github;
+  const onGithub = login ? await unlessFailed(() => context.github.keys(login, { mayBeEmpty: true })) : undefined;
+  const theirs = (await readGrantHistory(context.kept))
+    .map(({ grant }) => grant)
+    .filter((one) => one.person === person);
+  const fingerprints = [
+    ...theirs.flatMap((grant) => grant.fingerprints),
+    ...(onGithub?.keys ?? []).map((key) => key.fingerprint),
+  ];
+  const places = await otherPlacesOfKeys(fingerprints, context);
+  return places === undefined ? leaver : { ...leaver, places };
 }
 
-/** If a request fails later, its own card says so. */
-async function postEnd(person: string, leftAt: number, grants: readonly Grant[], context: ScheduleContext) {
+/** Lists one grant for each guest. */
+async function findGrantsToEnd({ person, at }: Departure, since: number, context: ScheduleContext) {
+  const { clock, cluster, kept } = context;
+  const held = await readHeldAccess(kept, { person, cluster });
+  const wasGivenOnPurpose = ({ from }: Grant) => parseStamp(from) > at && parseStamp(from) < since;
+  const waiting = held.queued.filter(({ kind }) => kind === 'grant').map(({ grant }) => grant);
+  const grants = [...held.grants.filter((grant) => !wasGivenOnPurpose(grant)), ...waiting].filter(
+    (grant) => isGrantActive(grant, clock.now()) && queuedForGrant(held, grant)?.kind !== 'revoke',
+  );
+  return [...new Map(grants.map((grant) => [grant.vmid, grant])).values()];
+}
+
+/** Updates `leaver`. */
+async function endGrants(grants: readonly Grant[], leaver: Leaver, context: ScheduleContext): Promise<void> {
+  const before = leaver.tries;
+  const now = context.clock.now();
+  const open = grants.length > 0 ? await context.requests(OPEN_REQUEST_STATES) : [];
+  leaver.tries = {};
+  for (const grant of grants) {
+    const key = `${grant.vmid}/${context.isReadOnly}`;
+    const last = before[key];
+    if (last) leaver.tries[key] = last;
+    if (last && (open.some(({ id }) => id === last.request) || !isPauseOver(last, now))) continue;
+    const label = `${kindAndVmid(grant)} ${grant.guest}`;
+    const failure = last?.request && (await whyClosingFailed([last.request], last.last, context));
+    const { request, refused = failure } = await requestClosing(grant, { locks: true }, context);
+    const why = refused && `Not ended yet in ${label}, so the bot tries again: ${refused}`;
+    leaver.tries[key] = { ...nextPause(last, now), ...(request && { request: request.id }), ...(why && { why }) };
+    if (!request || leaver.guests.includes(label)) continue;
+    leaver.guests.push(label);
+    leaver.disabled.push(...request.plan.risks.flatMap(({ code, says }) => (code === 'foreign-lines' ? says : [])));
+  }
+}
+
+async function postEnd(
+  { person, at }: Departure,
+  { tries, guests, disabled, places }: Leaver,
+  context: ScheduleContext,
+) {
   const name = (await personNames(context))(person);
+  const failures = Object.values(tries).flatMap(({ why }) => why?.split('\n') ?? []);
+  const ending = [
+    `Bascule ends their grants: ${guests.join(', ')}.`,
+    'Open sessions and processes go on. In a guest that is off, the keys are removed after its start.',
+  ];
   await context.postNotice({
-    key: `${NAME}/${context.cluster}/${person}/${leftAt}`,
+    key: `${NAME}/${context.cluster}/${person}/${at}`,
     card: {
-      title: `SSH access ENDS: ${name} has left the chat`,
-      tone: 'plain',
+      title: `SSH access ${guests.length > 0 ? 'ENDS' : 'REMAINS'}: ${name} has left the chat`,
+      tone: places === undefined && failures.length === 0 ? 'plain' : 'warning',
       lines: [
-        `Bascule ends their grants: ${grants.map((grant) => `${kindAndVmid(grant)} ${grant.guest}`).join(', ')}.`,
-        'Open sessions and processes go on. In a guest that is off, the keys are removed after its start.',
+        ...(guests.length > 0 ? ending : []),
+        ...[...disabled, ...failures].map(untyped),
+        ...(places
+          ? [`The nightly check has seen a key of theirs that was added by hand, for ${places}. Delete it there.`]
+          : []),
         cardText`Next: to end their sessions and roles too, ${commandText('person remove', { person })}`,
       ],
       footer: context.cluster,

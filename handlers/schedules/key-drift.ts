@@ -3,6 +3,7 @@ import { HOUR, toMs } from '../../src/core/basics/time-units.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { fail, unlessFailed } from '../../src/core/failure.ts';
 import type { FetchedGithubKeys } from '../../src/core/people/github.ts';
+import { areMostGone } from '../../src/core/people/most-gone.ts';
 import { formatStamp } from '../../src/core/plans/plan.ts';
 import { describeRequestState, OPEN_REQUEST_STATES } from '../../src/core/plans/request.ts';
 import {
@@ -16,14 +17,20 @@ import {
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import {
   accountTakeoverCard,
+  holderCard,
   type KeyChangeSubject,
   keyChangeOffers,
   keysChangedCard,
+  keysOutdatedCard,
   keysResolvedCard,
+  noKeyCard,
+  noKeyLine,
+  otherPlacesLine,
 } from '../ssh/github/key-change-cards.ts';
 import {
   distinctChangedKeys,
   findKeyChanges,
+  type GithubKeyLookup,
   type GrantKeyChange,
   hashGithubKeys,
   hashKeySet,
@@ -33,7 +40,7 @@ import {
   lookUpGrantedKeys,
 } from '../ssh/github/key-changes.ts';
 import { kindAndVmid, mayBeGrantedGuest } from '../ssh/grants/granted-guest.ts';
-import { keyDriftMemorySchema } from '../ssh/grants/known-findings.ts';
+import { keyDriftMemorySchema, otherPlacesOfKeys } from '../ssh/grants/known-findings.ts';
 import { isPerhapsRevoked } from '../ssh/grants/perhaps-revoked.ts';
 import { queuedAccessSchema } from '../ssh/grants/queue.ts';
 
@@ -61,7 +68,12 @@ async function run(context: ScheduleContext): Promise<void> {
   const all = await readRecords(kept, GRANT_RECORDS, grantSchema);
   const here = all.filter((grant) => grant.cluster === cluster && isGrantActive(grant, clock.now()));
   const check = new KeyCheck(context, memory, await context.people());
-  for (const [person, grants] of Map.groupBy(here, ({ person }) => person)) await check.checkPerson(person, grants);
+  const holders: Holder[] = [];
+  for (const [person, grants] of Map.groupBy(here, ({ person }) => person))
+    holders.push(await check.lookUp(person, grants));
+  const emptied = holders.filter((holder) => keysOnGithub(holder) === 0 && holder.grants.some(hasKey));
+  const isDoubtful = areMostGone(emptied.length, holders.filter((holder) => keysOnGithub(holder)).length);
+  for (const holder of holders) await check.checkPerson(holder, isDoubtful && emptied.includes(holder));
   for (const person of Object.keys(memory.told))
     if (!here.some((grant) => grant.person === person))
       await check.resolve(person, 'they have no SSH access here any more');
@@ -69,6 +81,29 @@ async function run(context: ScheduleContext): Promise<void> {
     if (!here.some((grant) => grant.person === person)) await check.forgetSilence(person);
   failIfGitHubStaysSilent(memory, context);
 }
+
+interface Holder {
+  readonly person: string;
+  readonly grants: readonly Grant[];
+  readonly answer: GithubKeyLookup;
+}
+
+interface Difference {
+  readonly person: string;
+  readonly seen: FetchedGithubKeys;
+  readonly changes: readonly GrantKeyChange[];
+  /** The current grants that have no key. */
+  readonly keyless: readonly Grant[];
+  readonly isDoubtful: boolean;
+}
+
+const keysOnGithub = ({ answer }: Holder): number | undefined =>
+  answer.state === 'seen' ? answer.seen.keys.length + answer.seen.refused.length : undefined;
+
+const hasKey = ({ fingerprints }: Grant): boolean => fingerprints.length > 0;
+
+const MOST_GONE =
+  'GitHub shows no keys for most people at once, which may be its error. So the bot removes none by itself.';
 
 /** Nothing is concluded while GitHub does not answer, but that must not go on for a day without a word. */
 function failIfGitHubStaysSilent({ unsure }: Memory, { clock, zone }: ScheduleContext): void {
@@ -95,9 +130,13 @@ class KeyCheck {
     this.#people = people;
   }
 
-  async checkPerson(person: string, grants: readonly Grant[]): Promise<void> {
-    const { kept, clock, github } = this.#context;
-    const answer = await lookUpGrantedKeys(grants, this.#people.find(({ id }) => id === person)?.github, github);
+  async lookUp(person: string, grants: readonly Grant[]): Promise<Holder> {
+    const login = this.#people.find(({ id }) => id === person)?.github;
+    return { person, grants, answer: await lookUpGrantedKeys(grants, login, this.#context.github) };
+  }
+
+  async checkPerson({ person, grants, answer }: Holder, isDoubtful: boolean): Promise<void> {
+    const { kept, clock } = this.#context;
     if (answer.state === 'unsure') {
       this.#memory.unsure[person] ??= clock.now();
       return this.#remember();
@@ -110,21 +149,56 @@ class KeyCheck {
       return this.#post(notice, accountTakeoverCard(who, grants, answer), person, ['revoke']);
     }
     const found = findKeyChanges(grants, answer.seen);
-    if (found.length === 0)
-      return this.resolve(person, `${this.#whySame(person, answer.seen)}${await this.#queuedNote(person)}`);
-    const entry = await kept.entry(IGNORED_KEY_CHANGE_RECORDS, person);
-    if (isCoveredByKeepDecision(keepDecisionSchema.safeParse(entry?.value).data, answer.seen))
-      return this.resolve(person, `the old keys are kept: ${await this.#whoDecided(entry?.run)}`);
+    const keyless = grants.filter((grant) => !hasKey(grant));
+    if (keyless.length === 0) {
+      if (found.length === 0)
+        return this.resolve(
+          person,
+          `${this.#whySame(person, answer.seen)}${await this.#queuedNote(person)}`,
+          answer.seen,
+        );
+      const entry = await kept.entry(IGNORED_KEY_CHANGE_RECORDS, person);
+      if (isCoveredByKeepDecision(keepDecisionSchema.safeParse(entry?.value).data, answer.seen))
+        return this.resolve(person, `the old keys are kept: ${await this.#whoDecided(entry?.run)}`);
+    }
     const changes = await this.#withoutPerhapsRevoked(found);
-    if (changes.length === 0) return this.resolve(person, 'the granted keys are no longer in their guests');
-    const notice = await this.#openNotice(person, hashGithubKeys(answer.seen));
-    notice.withdrawn = distinctChangedKeys(changes, 'removed').flatMap((key) => (key.refused ? [] : key.fingerprint));
+    if (changes.length + keyless.length === 0)
+      return this.resolve(person, 'the granted keys are no longer in their guests');
+    await this.#report({ person, changes, keyless, seen: answer.seen, isDoubtful });
+  }
+
+  async #report({ person, changes, keyless, seen, isDoubtful }: Difference): Promise<void> {
+    const notice = await this.#openNotice(person, hashGithubKeys(seen));
+    const withdrawn = distinctChangedKeys(changes, 'removed').flatMap((key) => (key.refused ? [] : key.fingerprint));
+    notice.withdrawn = [...new Set([...(notice.withdrawn ?? []), ...withdrawn])];
+    notice.hasNewKeys ||= changes.some(({ added }) => added.length > 0);
+    notice.isDoubtful ||= isDoubtful;
     await this.#remember();
+    const who = this.#who(person, seen.login, notice);
+    const places = await otherPlacesOfKeys(notice.withdrawn, this.#context);
+    const warnings = [
+      ...(notice.isDoubtful && withdrawn.length > 0 ? [MOST_GONE] : []),
+      ...(keyless.length > 0 ? [noKeyLine(who.name, keyless)] : []),
+      ...(places === undefined ? [] : [otherPlacesLine(places)]),
+    ];
+    await this.#tellHolder(notice, who, keyless);
+    if (changes.length === 0) return this.#post(notice, noKeyCard(who, warnings), person, ['revoke']);
     const post = (note?: string) => {
-      const card = keysChangedCard(this.#who(person, answer.seen.login, notice), changes, note);
-      return this.#post(notice, card, person, ['apply', 'keep', 'revoke']);
+      const isRemoving = notice.asked !== undefined && notice.asked.refused === undefined;
+      const staying = ({ grant, removed }: GrantKeyChange) =>
+        grant.fingerprints.length - (isRemoving && !grant.adopted ? removed.length : 0);
+      const keep = changes.every((change) => staying(change) > 0) ? (['keep'] as const) : [];
+      return this.#post(notice, keysChangedCard(who, changes, note, warnings), person, ['apply', ...keep, 'revoke']);
     };
     await post(await this.#removeDeletedKeys(person, changes, notice, post));
+  }
+
+  /** They may not read the channel of the alerts, so they are told once where their grant was asked for. */
+  async #tellHolder(notice: OpenNotice, who: KeyChangeSubject, [grant]: readonly Grant[]): Promise<void> {
+    if (!grant || notice.isTold) return;
+    await this.#context.tellPerson(who.id, { key: `${notice.key}/holder`, card: holderCard(who), below: grant.id });
+    notice.isTold = true;
+    await this.#remember();
   }
 
   /** The access check reports such grants. Applying new keys to one would give the access back. */
@@ -141,12 +215,14 @@ class KeyCheck {
   }
 
   /** Rewrites the person's open notice, if there is one, to say how it ended. */
-  async resolve(person: string, why: string): Promise<void> {
+  async resolve(person: string, why: string, seen?: FetchedGithubKeys): Promise<void> {
     const notice = this.#memory.told[person];
     if (!notice) return;
+    const deleted = notice.withdrawn?.filter((one) => !seen?.keys.some(({ fingerprint }) => fingerprint === one));
+    const places = await otherPlacesOfKeys(deleted ?? [], this.#context);
     await this.#context.postNotice({
       key: notice.key,
-      card: keysResolvedCard(this.#who(person, undefined, notice), why),
+      card: keysResolvedCard(this.#who(person, undefined, notice), why, places),
     });
     delete this.#memory.told[person];
     await this.#remember();
@@ -163,8 +239,14 @@ class KeyCheck {
     const { clock } = this.#context;
     const known = this.#memory.told[person];
     if (known?.state === state) return known;
-    if (known) await this.resolve(person, 'the keys have changed again, see the newer message');
-    const notice: OpenNotice = { key: `key-drift/${person}/${formatStamp(clock.now())}`, state, at: clock.now() };
+    if (known)
+      await this.#context.postNotice({ key: known.key, card: keysOutdatedCard(this.#who(person, undefined, known)) });
+    const notice: OpenNotice = {
+      key: `key-drift/${person}/${formatStamp(clock.now())}`,
+      state,
+      at: clock.now(),
+      ...(known?.isTold && { isTold: true }),
+    };
     this.#memory.told[person] = notice;
     await this.#remember();
     return notice;
@@ -182,7 +264,8 @@ class KeyCheck {
   ): Promise<string | undefined> {
     const { clock, defaults, isReadOnly, reader } = this.#context;
     const gone = changes.filter(({ grant, removed }) => !grant.adopted && removed.some(({ refused }) => !refused));
-    if (defaults.ssh.removedKeys !== 'apply' || isReadOnly || gone.length === 0) return this.#noteOf(notice);
+    if (defaults.ssh.removedKeys !== 'apply' || isReadOnly || notice.isDoubtful || gone.length === 0)
+      return this.#noteOf(notice);
     const guests = await reader.guests();
     const running = gone.filter(({ grant }) =>
       guests.some((guest) => guest.vmid === grant.vmid && guest.status === 'running'),
@@ -216,8 +299,9 @@ class KeyCheck {
   }
 
   #whySame(person: string, seen: FetchedGithubKeys): string {
-    if (this.#memory.told[person]?.state === hashGithubKeys(seen)) return 'the new keys were applied';
-    return 'GitHub shows the granted keys again';
+    const notice = this.#memory.told[person];
+    if (notice?.state !== hashGithubKeys(seen)) return 'GitHub shows the granted keys again';
+    return notice.hasNewKeys ? 'the new keys were applied' : 'the keys that GitHub no longer shows were removed';
   }
 
   /** Names the containers that did not run when keys were removed. */

@@ -19,7 +19,7 @@ import type { Store } from '../core/store/store.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
 import { capitalize } from '../core/text/format.ts';
 import { joinText } from '../core/text/parts.ts';
-import type { Membership } from './departures.ts';
+import { type Membership, readSeen, type Seen } from './departures.ts';
 import type { People } from './people.ts';
 
 interface DepartureParts {
@@ -27,7 +27,7 @@ interface DepartureParts {
   readonly people: People;
   readonly chats: readonly Pick<Chat, 'platform' | 'hasLeft'>[];
   readonly kept: Pick<KeptRecords, 'entries'>;
-  readonly store?: Pick<Store, 'request'>;
+  readonly store?: Pick<Store, 'request' | 'requests' | 'setting'>;
   readonly clock: Pick<Clock, 'now'>;
   /** It gets the answers about everybody for whom all chats have answered. */
   readonly onAnswers?: (answers: readonly Membership[]) => Promise<void>;
@@ -44,21 +44,38 @@ export async function examinePeople(parts: DepartureParts): Promise<DoctorFindin
     ...queued.filter(({ kind }) => kind === 'grant').map(({ grant }) => grant),
   ].filter(({ until }) => until === undefined || parseStamp(until) > clock.now());
   const byPerson = Map.groupBy(grants, ({ person }) => people.currentId(person));
-  const findings: DoctorFinding[] = [];
-  const answers: Membership[] = [];
-  for (const id of new Set([...byPerson.keys(), ...people.listed.map((person) => person.id)])) {
-    const answer = await askChats(id, parts);
-    findings.push(await examinePerson(id, byPerson.get(id) ?? [], answer, parts));
-    if (answer.membership) answers.push(answer.membership);
+  const readMemory = async () => (parts.store ? await readSeen(parts.store) : {});
+  const before = await readMemory();
+  const unremoved = Object.keys(before).filter((id) => before[id]?.needsRemoval);
+  const asked: Examined[] = [];
+  for (const id of new Set([...byPerson.keys(), ...people.listed.map((person) => person.id), ...unremoved])) {
+    const held = byPerson.get(id) ?? [];
+    const needsRemoval = held.length > 0 || (await stillNeedsRemoval(id, before[id], parts));
+    asked.push({ id, grants: held, needsRemoval, ...(await askChats(id, parts)) });
   }
-  await parts.onAnswers?.(answers);
-  return findings;
+  await parts.onAnswers?.(
+    asked.flatMap(({ membership, needsRemoval }) => (membership ? { ...membership, needsRemoval } : [])),
+  );
+  const after = await readMemory();
+  return Promise.all(asked.map((one) => examinePerson(one, after[one.id], parts)));
+}
+
+interface Examined extends ChatAnswers {
+  readonly id: string;
+  readonly grants: readonly Grant[];
+  readonly needsRemoval: boolean;
+}
+
+/** The end of their grants leaves their sessions, and keys that they put elsewhere. Only `person remove` searches for those. */
+async function stillNeedsRemoval(id: string, seen: Seen | undefined, { people, store }: DepartureParts) {
+  if (!seen?.needsRemoval || people.removed.has(id)) return false;
+  const removals = await store?.requests({ commands: ['person remove'], states: ['done'], endedSince: seen.leftAt });
+  return !removals?.some(({ plan }) => plan.target.id === id);
 }
 
 async function examinePerson(
-  id: string,
-  grants: readonly Grant[],
-  { left, failure }: ChatAnswers,
+  { id, grants, needsRemoval, left, failure }: Examined,
+  seen: Seen | undefined,
   parts: DepartureParts,
 ): Promise<DoctorFinding> {
   const { chats, config, people } = parts;
@@ -71,7 +88,7 @@ async function examinePerson(
   if (left.length === 0 && !isDropped) return { about, state: 'ok', says: 'no chat says that they have left' };
   const roles = entry?.roles.filter((role) => role !== 'viewer' && !people.removed.has(id)) ?? [];
   const hasSsh = grants.length > 0;
-  if (!hasSsh && roles.length === 0)
+  if (!needsRemoval && roles.length === 0)
     return { about, state: (await wasRemovedWholly(id, parts)) ? 'ok' : 'off', says: 'they have no role or grant' };
 
   const name = people.nameOf(id);
@@ -82,20 +99,30 @@ async function examinePerson(
       platforms.length > 0 ? `the bot no longer uses ${where}, the only chat of` : 'the config no longer lists';
   const held = roles.map((role) => `the role ${role}`);
   if (hasSsh) held.unshift(grants.some(({ sudo }) => sudo) ? 'SSH access with sudo' : 'SSH access');
+  else if (needsRemoval) held.unshift('what their ended grants have left: sessions, or keys that they added by hand');
   const steps: CardText[] = entry ? [`delete people.${id} from the config and restart the bot`] : [];
-  if (hasSsh) steps.unshift(cardText`run ${asCode(`{root}person remove person:${id}`)}`);
+  if (needsRemoval) steps.unshift(cardText`run ${asCode(`{root}person remove person:${id}`)}`);
   return {
     about,
     state: 'warning',
-    says: `${evidence} ${name}, who still has ${held.join(' and ')}`,
+    says: `${evidence} ${name}, who ${needsRemoval && !hasSsh ? 'may still have' : 'still has'} ${held.join(' and ')}`,
     remedy: cardText`if ${name} has left the team, ${joinText(steps, ', then ')}`,
     alert: {
-      title: `No longer in ${where}: ${name} still has ${hasSsh ? 'SSH access' : 'a role'}`,
+      title: `No longer in ${where}: ${name} ${stillHas(hasSsh, needsRemoval)}`,
+      lines: hasSsh && seen?.isDoubtful ? [WHY_NOTHING_ENDED] : [],
       over: `${name} is back, or all their known access was removed`,
       severity: 'warning',
-      offers: hasSsh ? [{ label: 'Remove all access', command: 'person remove', options: { person: id } }] : [],
+      offers: needsRemoval ? [{ label: 'Remove all access', command: 'person remove', options: { person: id } }] : [],
     },
   };
+}
+
+const WHY_NOTHING_ENDED =
+  'Bascule has not ended their grants, since the chat may be wrong: most people were gone at once, or the account in the config had just changed.';
+
+function stillHas(hasGrant: boolean, needsRemoval: boolean): string {
+  if (hasGrant) return 'still has SSH access';
+  return needsRemoval ? 'may still have SSH access' : 'still has a role';
 }
 
 /** Only `person remove` searches the guests for keys that were added by hand, so only it can end the alert green. */

@@ -3,6 +3,7 @@ import { closingNews, isFromMonitoring } from '../core/alerts/closing.ts';
 import { cardIdOf, type Incident } from '../core/alerts/incident.ts';
 import { openMembers } from '../core/alerts/members.ts';
 import type { News } from '../core/alerts/news.ts';
+import { ACCESS_SCHEDULES } from '../core/people/access-schedules.ts';
 import { incidentKeyPrefix } from '../messages/keys.ts';
 import { alertPlaces, placeKey } from '../messages/places.ts';
 import { ordersOfAlerts } from './keep-off-orders.ts';
@@ -10,7 +11,11 @@ import type { PagersParts } from './pagers.ts';
 import type { IncidentParts } from './parts.ts';
 
 /** Ends the problems among one cluster's open alerts whose subject has left the config. `at` is in epoch seconds. */
-export function endsOfUnconfigured({ clusters, pbs }: IncidentParts['config'], open: readonly Incident[], at: number) {
+export function endsOfUnconfigured(
+  { automations, clusters, pbs }: IncidentParts['config'],
+  open: readonly Incident[],
+  at: number,
+) {
   const { keepOff } = ordersOfAlerts(open);
   return open.flatMap(({ id, key, cluster, news }) =>
     openMembers({ news }).flatMap((problem): News | [] => {
@@ -20,6 +25,9 @@ export function endsOfUnconfigured({ clusters, pbs }: IncidentParts['config'], o
       const isGuard = keepOff.some(({ alert, node }) => alert === id || key === ALERT_KEYS.node.of({ node }));
       if (!watch.enabled && isFromMonitoring(problem) && !isGuard)
         return closingNews(problem, 'unmonitored', `Monitoring of cluster ${cluster} is switched off.`, at);
+      const isOff = (schedule: string) => automations?.[schedule]?.enabled === false;
+      if (problem.kind === 'ssh-access-wrong' && Object.values(ACCESS_SCHEDULES).every(isOff))
+        return closingNews(problem, 'removed', 'The schedules that check SSH access are switched off.', at);
       const { incident } = problem;
       const { server } = ALERT_KEYS.datastore.read(incident) ?? ALERT_KEYS.backupServer.read(incident) ?? {};
       if (!pbs || server === undefined || pbs[server]?.cluster === cluster) return [];

@@ -15,7 +15,7 @@ import type { ClusterSetups } from './cluster-setups.ts';
 
 /** An offer is checked by making the plan of its command and dropping it, so no card has rules of its own. */
 
-type Use = Pick<CommandOffer, 'command' | 'options'>;
+type Use = Pick<CommandOffer, 'command' | 'options' | 'plansSlowly'>;
 type MakePlan = (
   command: ChangeCommand,
   values: Readonly<Record<string, unknown>>,
@@ -121,7 +121,7 @@ export class OfferChecks {
 
   #commandOf(use: Use): ChangeCommand | undefined {
     const command = this.#parts.commands.get(use.command);
-    return command && 'plan' in command && !command.plansSlowly ? command : undefined;
+    return command && 'plan' in command && !(command.plansSlowly || use.plansSlowly) ? command : undefined;
   }
 
   async #check(cluster: string, use: Use, plan: MakePlan): Promise<CheckResult> {

@@ -83,6 +83,57 @@ describe.skipIf(reasonToSkip())('in a real container', () => {
     expect(await logIn('laptop', 'true')).toContain('Permission denied');
   });
 
+  /** Vera is no operator. She gets an account with a key of her own beside the granted one. */
+  async function grantedWithOwnKey(world: World, user: string): Promise<void> {
+    const [desk, laptop] = [logins.newKey(`${user}-desk`), logins.newKey(`${user}-laptop`)];
+    world.github.change('vera-hub', desk);
+    await world.oscar.says(`person add @vera github:vera-hub name:${user}`);
+    await world.nina.clicks('Approve', 'vera-hub');
+    await world.becomes('done', 'person add');
+    await world.oscar.says(`ssh grant @vera ${VMID} for:1h jump:no`);
+    await world.nina.clicks('Approve', `CT ${VMID}`);
+    await world.becomes('done', 'ssh grant');
+    await logins.ssh(`${user}-desk`, `${user}@ct`, `echo '${laptop} laptop' >> .ssh/authorized_keys`);
+  }
+
+  test('a removal ends the session that an added key has opened, needs a second person for it, and keeps the home', async () => {
+    const world = await openBot();
+    await grantedWithOwnKey(world, 'vera');
+    const session = logins.openSession('vera-laptop', 'vera');
+    expect(await session('nohup sleep 4343 > /dev/null 2>&1 & id -un')).toBe('vera');
+    const uid = realNode.inside('id', '-u', 'vera').trim();
+
+    await world.oscar.says(`ssh revoke @vera ${VMID}`);
+    await world.nina.clicks('Approve', 'removed with the account: laptop');
+    await world.becomes('done', 'ssh revoke');
+    expect(realNode.inside('sh', '-c', `ps -o stat= -u ${uid} | grep -v Z || :`)).toBe('');
+    expect(await logins.ssh('vera-laptop', 'vera@ct', 'true')).toContain('Permission denied');
+    expect(realNode.inside('cat', '/home/vera/.ssh/authorized_keys')).toContain('laptop');
+  });
+
+  test('under a ChrootDirectory sshd ignores the locked shell, so the end of the grant sets the keys aside', async () => {
+    const world = await openBot();
+    await grantedWithOwnKey(world, 'upload');
+    const match = 'Match User upload\\nChrootDirectory /srv\\nForceCommand internal-sftp\\n';
+    realNode.inside('sh', '-c', `mkdir -p /srv; printf '${match}' >> /etc/ssh/sshd_config; pkill -HUP -o -x sshd`);
+    const tunnel = () => logins.ssh('upload-laptop', '-W', '127.0.0.1:22', 'upload@ct');
+    const keysBypassLock = async () =>
+      JSON.stringify(await realNode.ask('ct.users', { vmid: VMID })).includes('keysBypassLock');
+    // This is the lock as earlier versions made it.
+    realNode.inside('usermod', '--shell', '/bascule-locked/bin/bash/nologin', 'upload');
+    await expect.poll(tunnel).toContain('SSH-2.0');
+    expect(await keysBypassLock()).toBe(true);
+
+    world.clock.passes(61 * 60_000);
+    await world.runs('access-ended');
+    await world.becomes('done', 'ssh revoke');
+    expect(await tunnel()).toContain('Permission denied');
+    expect([await keysBypassLock(), realNode.inside('ls', '/home/upload/.ssh')]).toEqual([
+      false,
+      'authorized_keys.former\n',
+    ]);
+  });
+
   test('a new account inherits no ageing, and another person gets another home under its name', async () => {
     const defaults = "printf 'INACTIVE=1\\nEXPIRE=2020-01-01\\n' >> /etc/default/useradd";
     realNode.inside('sh', '-c', `sed -i 's/^PASS_MAX_DAYS.*/PASS_MAX_DAYS 90/' /etc/login.defs; ${defaults}`);

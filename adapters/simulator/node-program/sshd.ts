@@ -7,7 +7,7 @@ import { RunningContainer } from './running-container.ts';
 import { sudoersVerdict } from './sudoers.ts';
 
 /**
- * A simulated guest has a program if its file is there. Of sshd_config only `Port` and plain names in `AllowUsers` count,
+ * A simulated guest has a program if its file is there. Of sshd_config only `Port`, `ChrootDirectory` and plain names in `AllowUsers` count,
  * and sshd runs unless the guest has Debian's file that keeps it from starting.
  */
 const SWITCHED_OFF = '/etc/ssh/sshd_not_to_be_run';
@@ -45,6 +45,14 @@ function readSshd(inside: RunningContainer, names: readonly string[]) {
       return { why: `its sshd has AllowUsers ${allowed}`, next, certain: true };
     }),
   };
+}
+
+/** A `ChrootDirectory` holds for everybody, or for the one account that a `Match User` before it names. */
+export function hasChroot(inside: RunningContainer, name: string): boolean {
+  const blocks = (inside.read('/etc/ssh/sshd_config') ?? '').split(/^Match User /m);
+  return blocks.some(
+    (block, index) => (index === 0 || block.startsWith(`${name}\n`)) && /^\s*ChrootDirectory (?!none)/m.test(block),
+  );
 }
 
 export function loginFacts(inside: RunningContainer, name: string, users: readonly ContainerAccount[]) {

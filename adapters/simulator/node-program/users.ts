@@ -3,11 +3,19 @@ import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { type ContainerAccount, changeAccount, removeAccount, usersOf } from './accounts.ts';
 import { refuse, visibleBytes } from './answer.ts';
 import type { ProgramCall } from './call.ts';
-import { addAccountWithHome, hasUseradd, isPlaceholder, reserveUid, retireHomes, strayHomes } from './homes.ts';
+import {
+  addAccountWithHome,
+  hasUseradd,
+  isPlaceholder,
+  reserveUid,
+  retireHomes,
+  setKeysAside,
+  strayHomes,
+} from './homes.ts';
 import { expiryInUtc, mustSupportExpiry } from './key-expiry.ts';
 import { keyFacts } from './key-lines.ts';
 import { RunningContainer } from './running-container.ts';
-import { loginFacts } from './sshd.ts';
+import { hasChroot, loginFacts } from './sshd.ts';
 import { strictTroubles } from './strict-modes.ts';
 import { sudoersVerdict, sudoFile } from './sudoers.ts';
 
@@ -59,9 +67,14 @@ function userFacts(inside: RunningContainer, user: ContainerAccount, files: read
     note: visibleBytes(user.gecos, 200),
     keys,
     troubles: troubles.map(({ why }) => why),
+    ...(hasOurLock(user) && keysBypassLock(inside, user) && { keysBypassLock: true as const }),
     ...(troubles.length > 0 && troubles.every(({ wasRead }) => wasRead) && { reason: 'strict-modes' as const }),
   };
 }
+
+const keysBypassLock = (inside: RunningContainer, { name, home }: ContainerAccount): boolean =>
+  ['authorized_keys', 'authorized_keys2'].some((file) => inside.read(`${home}/.ssh/${file}`)) &&
+  hasChroot(inside, name);
 
 function keyFactsInUtc(inside: RunningContainer, text: string) {
   return keyFacts(text).map((fact) => {
@@ -93,6 +106,8 @@ function ctUserEnsureProbe(args: VerbArgs<'ct.user.ensure'>, call: ProgramCall):
   let evidence = `account ${args.user}, uid ${user.uid}, ${markerText}, ${sudoText}`;
   if (args.lock) evidence += hasOurLock(user) ? ', locked' : ', not locked';
   if (hasSudo !== args.sudo || (args.lock && !hasOurLock(user))) return { state: 'partial', evidence };
+  if (args.lock && keysBypassLock(inside, user))
+    return { state: 'partial', evidence: `${evidence}, with keys and a ChrootDirectory` };
   if (hasMarker) return { state: 'done', evidence };
   return { state: 'already', evidence };
 }
@@ -129,7 +144,9 @@ function ctUserLock(args: VerbArgs<'ct.user.ensure'>, call: ProgramCall) {
       if (!hasUseradd(inside)) refuse('unavailable', `${inside.label} has no usermod`);
       changeAccount(inside, name, { shell: `/bascule-locked${user.shell}/nologin` });
     });
-  const changed = locks || removedSudo;
+  const moves = user !== undefined && keysBypassLock(inside, user);
+  if (moves) inside.run(() => setKeysAside(inside, user.home));
+  const changed = locks || removedSudo || moves;
   if (changed) call.program.happened('ct.user.ensure', `${vmid}/${name}`);
   return { vmid, user: name, made: false, sudo: false, changed };
 }

@@ -1,5 +1,6 @@
 import type { Kysely } from 'kysely';
 import type { Tables } from '../schema.ts';
+import { mergeAccessMemories } from './access-memories.ts';
 import { giveAlertsTheirOwnKinds } from './own-kinds.ts';
 import { shutOutOlderBots } from './shut-out-older-bots.ts';
 
@@ -7,4 +8,5 @@ import { shutOutOlderBots } from './shut-out-older-bots.ts';
 export async function migrateToFormat9(db: Kysely<Tables>): Promise<void> {
   await shutOutOlderBots(db);
   await giveAlertsTheirOwnKinds(db);
+  await mergeAccessMemories(db);
 }

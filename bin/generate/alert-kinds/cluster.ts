@@ -327,6 +327,14 @@ export const MONITORING = {
       'The check works.',
     ],
   ],
+  'ssh-access-wrong': [
+    ['SSH access that has ended is still open in a guest.', 'warning', 'The account is seen closed.'],
+    [
+      'A guest’s accounts differ from its grants, or cannot be read after its start.',
+      'warning',
+      'They are seen as granted.',
+    ],
+  ],
   'bot-trouble': [
     ['A stored alert cannot be read.', 'warning', 'Somebody closes it.'],
     ['A channel takes no posts, or a chat refuses the bot’s token.', ['warning', 'critical'], 'Posts work.'],
@@ -341,6 +349,7 @@ export const MONITORING = {
   'unparseable-notification': [['A webhook could not be understood.', 'warning', AFTER_A_DAY]],
   'cluster-seen': { reports: 'The end of `cluster-blind`.' },
   'monitored-again': { reports: 'The end of `not-monitored`.' },
+  'ssh-access-ok': { reports: 'The end of `ssh-access-wrong`.' },
   'bot-ok': { reports: 'The end of `bot-trouble`.' },
   'updates-available': { reports: 'Package updates are available.' },
   test: { reports: 'A test notification.' },

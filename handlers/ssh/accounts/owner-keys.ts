@@ -37,3 +37,8 @@ export async function withoutOwnerKeys(
   const ownerKeys = await readOwnerKeys(guest, reader);
   return users.map((user) => ({ ...user, keys: user.keys.filter((key) => !ownerKeys.has(user, key)) }));
 }
+
+/** Cloud-init has made this account, also if it gets a grant. */
+export async function readCloudInitUser(guest: Guest, reader: Pick<ClusterReader, 'settings'>) {
+  return guest.type === 'qemu' ? (await reader.settings(guest)).get('ciuser')?.now : undefined;
+}

@@ -1,6 +1,7 @@
 import type { CommandOffer } from '../../../src/core/chat/card.ts';
 import type { Notice } from '../../../src/core/commands/schedule.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { capitalize, countOf, formatIsoDateTimeWithZone } from '../../../src/core/text/format.ts';
 import {
   distinctChangedKeys,
@@ -48,7 +49,12 @@ const PERHAPS_UNUSED =
   'GitHub also deletes keys that were not used for a year, so the person may not have removed them.';
 
 /** `note` says what the bot does about the change by itself. */
-export function keysChangedCard(who: KeyChangeSubject, changes: readonly GrantKeyChange[], note?: string): NoticeCard {
+export function keysChangedCard(
+  who: KeyChangeSubject,
+  changes: readonly GrantKeyChange[],
+  note?: string,
+  warnings: readonly string[] = [],
+): NoticeCard {
   const added = distinctChangedKeys(changes, 'added');
   const removed = distinctChangedKeys(changes, 'removed');
   const isOnlyUnused = note === undefined && onlyImportedWithFewerKeys(changes);
@@ -57,7 +63,7 @@ export function keysChangedCard(who: KeyChangeSubject, changes: readonly GrantKe
   if (removed.length > 0) counts.push(`${countOf(removed.length, 'key')} removed`);
   if (added.length > 0) counts.push(`${countOf(added.length, 'key')} ${isOnlyUnused ? 'not used here' : 'added'}`);
 
-  const lines = note === undefined ? [] : [note];
+  const lines = note === undefined ? [...warnings] : [note, ...warnings];
   // The bot removes no key from an imported grant by itself, so the note is not about those.
   const undecided = changes.filter(
     (change) => change.removed.length > 0 && (note === undefined || change.grant.adopted),
@@ -101,7 +107,48 @@ export function accountTakeoverCard(
   };
 }
 
-export function keysResolvedCard(who: KeyChangeSubject, why: string): NoticeCard {
+export const otherPlacesLine = (places: string): string =>
+  `The nightly check has also seen the deleted key in lines that were added by hand, for ${places}. Delete it there.`;
+
+export const noKeyLine = (name: string, grants: readonly Grant[]): string =>
+  `No granted key is left, so ${name} cannot log in to ${listContainers(grants)}.`;
+
+/** Nothing differs from GitHub any more, and yet the grants open nothing. */
+export function noKeyCard(who: KeyChangeSubject, warnings: readonly string[]): NoticeCard {
+  return {
+    title: `NO SSH key: ${who.name}`,
+    tone: 'warning',
+    lines: [...warnings, PERHAPS_UNUSED, `Next: ${who.name} adds a key on GitHub, or remove the access.`],
+    details: [firstSeenLine(who)],
+  };
+}
+
+export function holderCard({ id }: KeyChangeSubject): NoticeCard {
+  const sync = commandText('ssh sync', { person: id });
+  return {
+    title: 'Your SSH access has NO key',
+    tone: 'warning',
+    lines: [
+      'GitHub no longer shows the keys that were granted, so Bascule has removed them.',
+      cardText`Next: add a key on GitHub if you have none there, then ask for it with ${sync}`,
+    ],
+  };
+}
+
+export const keysOutdatedCard = (who: KeyChangeSubject): NoticeCard => ({
+  title: `Outdated: GitHub keys of ${who.name}`,
+  tone: 'plain',
+  lines: ['The keys have changed again, see the newer message.'],
+});
+
+/** `places` are where a deleted key still works. */
+export function keysResolvedCard(who: KeyChangeSubject, why: string, places?: string): NoticeCard {
+  if (places !== undefined)
+    return {
+      title: `Deleted GitHub key STILL works: ${who.name}`,
+      tone: 'warning',
+      lines: [`${capitalize(why)}.`, otherPlacesLine(places)],
+    };
   return { title: `Resolved: GitHub keys of ${who.name}`, tone: 'good', lines: [`${capitalize(why)}.`] };
 }
 

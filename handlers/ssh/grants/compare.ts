@@ -1,4 +1,4 @@
-import { hasOurLock } from '../../../src/core/node-program/guest-logins.ts';
+import { hasOurLock, isShut } from '../../../src/core/node-program/guest-logins.ts';
 import type { CtKey, CtUser } from '../../../src/core/node-program/nodes.ts';
 import { parseStamp } from '../../../src/core/plans/plan.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
@@ -7,6 +7,7 @@ import { hasFullSudo, hasOurSudo } from '../accounts/sudo.ts';
 import { isGrantActive, shortKeyType } from '../github/key-changes.ts';
 import { findGrantOfKey, type GrantPeriod, isKeyOfGrant } from './history.ts';
 import { containerKeyLines, expiryInKeyOptions } from './key-lines.ts';
+import type { KnownFinding } from './memories.ts';
 import { grantMarker, toPlannedGrant } from './steps.ts';
 
 /**
@@ -14,13 +15,23 @@ import { grantMarker, toPlannedGrant } from './steps.ts';
  * - `lost`: a granted key or account is missing.
  * - `wrong`: a line of the bot is not as it was granted.
  * - `unknown`: a line has the bot's marker, but is not recorded.
- * - `foreign`: a line is not the bot's. It is reported and never changed.
+ * - `foreign`: a line is not the bot's.
  * - `ended`: the access has ended, and lines are left.
+ * - `open`: the access has ended, and its account still lets somebody in.
  * - `gone`: the granted container is gone.
  * - `home`: the home of a former account is somebody else's, or may become so.
  * - `unseen`: it could not be checked.
  */
-export type AccessFindingKind = 'lost' | 'wrong' | 'unknown' | 'foreign' | 'ended' | 'gone' | 'home' | 'unseen';
+export type AccessFindingKind =
+  | 'lost'
+  | 'wrong'
+  | 'unknown'
+  | 'foreign'
+  | 'ended'
+  | 'open'
+  | 'gone'
+  | 'home'
+  | 'unseen';
 
 export interface AccessFinding {
   readonly kind: AccessFindingKind;
@@ -32,6 +43,16 @@ export interface AccessFinding {
   readonly grant?: Grant;
   /** Whose line it is, where no grant is recorded: a person, or the account if the records never had it. */
   readonly holder?: string;
+  /** The account and the line that it is about. */
+  readonly user?: string;
+  readonly key?: Pick<CtKey, 'fingerprint' | 'comment'>;
+  /** The node refuses to lock the account, so only its removal closes it. */
+  readonly isBeyondLock?: boolean;
+}
+
+export function toKnownFinding({ id, place, kind, grant, user = grant?.user, key }: AccessFinding): KnownFinding {
+  const name = (kind === 'foreign' && key?.comment) || key?.fingerprint;
+  return { id, place: String(place), kind, user, fingerprint: key?.fingerprint, key: name };
 }
 
 export function accessFinding(
@@ -52,13 +73,15 @@ export function compareAccountsWithGrants(
   history: readonly GrantPeriod[] = [],
 ): readonly AccessFinding[] {
   // No key opens a locked account, and all are set aside when it is reopened.
-  const open = users.filter((user) => !hasOurLock(user));
-  const findings = open.flatMap((user) =>
-    user.keys.flatMap((key) => checkKeyLine(vmid, user, key, grants, now, history)),
+  const open = users.filter((user) => !isShut(user));
+  const findings: AccessFinding[] = open.flatMap((user) =>
+    user.keys.flatMap((key) =>
+      checkKeyLine(vmid, user, key, grants, now, history).map((found) => ({ ...found, user: user.name, key })),
+    ),
   );
   for (const grant of grants) {
     const user = users.find(({ name }) => name === grant.user);
-    findings.push(...checkGrant(grant, user, now));
+    findings.push(...checkGrant(grant, user, now).map((found) => ({ ...found, user: grant.user })));
   }
   return findings;
 }

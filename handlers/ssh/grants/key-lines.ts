@@ -1,3 +1,4 @@
+import type { CtKey, CtUser } from '../../../src/core/node-program/nodes.ts';
 import { type Json, RUN_MARKER } from '../../../src/core/plans/plan.ts';
 import { type Grant, grantKey } from '../../../src/core/store/kept-records.ts';
 import type { Period } from '../../options/period.ts';
@@ -105,3 +106,7 @@ export function toGrantRecord({ ends, node: _node, ...grant }: PlannedGrant): Js
   const until = 'seconds' in ends ? `{until:${ends.seconds}}` : ends.until;
   return { ...grant, until } as unknown as Json;
 }
+
+/** The bot removes lines by their marker, and only from the file that it writes itself. */
+export const isRemovableKey = ({ home }: CtUser, { ours, marker, file }: CtKey): boolean =>
+  ours && Boolean(marker) && file === `${home}/.ssh/authorized_keys`;

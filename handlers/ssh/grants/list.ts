@@ -13,6 +13,7 @@ const QUEUED = { grant: 'new access is queued', revoke: 'removal is queued', key
 /** The other kinds of finding let nobody in, or are shown with their grant. */
 const FOUND: Readonly<Record<string, string>> = {
   foreign: 'added by hand',
+  open: 'access has ended, but the account is open',
   unknown: 'marked as ours, but not granted',
   wrong: 'other keys, end, sudo or route than granted',
   lost: 'the granted account, a key or sudo is missing',

@@ -21,6 +21,14 @@ export async function offersToMend(
     const person = grant?.person ?? holder;
     if (person === undefined) continue;
     const options = { person, vmid: String(place) };
+    if (kind === 'open') {
+      const [verb, account] = found.isBeyondLock ? ['Delete account of', 'remove'] : ['Close', 'keep'];
+      removals.push({
+        label: `${verb} ${nameOf(person)} in ${place}`,
+        command: 'ssh revoke',
+        options: { ...options, account },
+      });
+    }
     if (['unknown', 'gone', 'ended', 'wrong'].includes(kind) || perhapsRevoked.has(found))
       removals.push({ label: `Remove ${nameOf(person)} from ${place}`, command: 'ssh revoke', options });
     if (grant && (kind === 'lost' || kind === 'wrong') && !perhapsRevoked.has(found))

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import type { ScheduleContext } from '../../../src/core/commands/schedule.ts';
+import { ACCESS_SCHEDULES } from '../../../src/core/people/access-schedules.ts';
 import { parseStamp } from '../../../src/core/plans/plan.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
 import { readGuestAccounts } from '../accounts/guest-accounts.ts';
@@ -10,7 +11,7 @@ import { grantMarker } from './steps.ts';
 
 /** A store that was restored or failed over may still list a grant that was revoked. Only the guest shows that. */
 
-export const ACCESS_CHECK_SCHEDULE = 'access-reconcile';
+export const ACCESS_CHECK_SCHEDULE = ACCESS_SCHEDULES.nightly;
 
 /** The grants that the access check has found in place after the gap that ended at `after`. */
 export const intactGrantsSchema = z.strictObject({ after: z.number(), keys: z.array(z.string()) });

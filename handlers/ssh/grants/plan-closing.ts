@@ -1,6 +1,7 @@
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { refusingAs, throwRefusal } from '../../../src/core/failure.ts';
+import { ACCESS_SCHEDULES } from '../../../src/core/people/access-schedules.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
 import type { PlannedStep } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
@@ -9,29 +10,23 @@ import { guestTarget } from '../../cards/change-cards.ts';
 import { readGuestAccounts } from '../accounts/guest-accounts.ts';
 import { findLeftovers, type Leftover } from '../accounts/leftovers.ts';
 import { isGrantActive } from '../github/key-changes.ts';
-import { grantTypeField } from './granted-guest.ts';
+import { grantTypeField, mayBeGrantedGuest } from './granted-guest.ts';
 import { readGrantHistory } from './history.ts';
 import { type HeldAccess, planRevocation, queuedForGrant, readHeldAccess } from './plan-revoke.ts';
 import type { RevokeIntent } from './revoke-cards.ts';
 import { grantStepSuffix, revocationLines, revokedGuestLabel } from './revoke-lines.ts';
-import {
-  endAccountSteps,
-  lockAccountStep,
-  removeUnrecordedKeysStep,
-  removeWithdrawnKeysStep,
-  toPlannedGrant,
-} from './steps.ts';
+import { endAccountSteps, lockAccountStep, removeUnrecordedKeysStep, removeWithdrawnKeysStep } from './steps.ts';
 
 /**
- * This is `ssh revoke` as two schedules ask for it. It closes in one guest what has ended already, and so takes nothing
+ * This is `ssh revoke` as three schedules ask for it. It closes in one guest what has ended already, and so takes nothing
  * that is granted. It never deletes an account, and locks one only with `account:keep`.
  */
 
-export const ACCESS_ENDED_SCHEDULE = 'access-ended';
-export const AFTER_START_SCHEDULE = 'access-after-start';
+export const ACCESS_ENDED_SCHEDULE = ACCESS_SCHEDULES.ended;
+export const AFTER_START_SCHEDULE = ACCESS_SCHEDULES.afterStart;
 
 export const closesEndedAccess = (schedule: string | undefined): boolean =>
-  schedule === ACCESS_ENDED_SCHEDULE || schedule === AFTER_START_SCHEDULE;
+  Object.values(ACCESS_SCHEDULES).some((name) => name === schedule);
 
 /** A grant or extension that waits was planned with the record, and would need a new approval without it. */
 export const isAwaited = (held: HeldAccess, grant: Grant): boolean =>
@@ -43,12 +38,15 @@ export async function planClosing(
   context: PlanContext,
 ): Promise<PlanBody<RevokeIntent>> {
   const { asker, clock, kept, reader, zone } = context;
-  const [person, vmid, locks] = [wanted.person, Number(wanted.vmid), wanted.account === 'keep'];
+  const [person, vmid] = [wanted.person, Number(wanted.vmid)];
+  // Where a site forbids the lock at the end of a grant, the nightly clean-up must not make it.
+  const locks = wanted.account === 'keep' && asker.schedule !== ACCESS_SCHEDULES.nightly;
   const name = (await context.findPerson(person))?.name ?? person;
   const held = await readHeldAccess(kept, { person, cluster: reader.name, vmid });
   const ended = held.grants.filter(
-    (grant) => asker.schedule === ACCESS_ENDED_SCHEDULE && !isGrantActive(grant, clock.now()),
+    (grant) => asker.schedule !== AFTER_START_SCHEDULE && !isGrantActive(grant, clock.now()),
   );
+  const mayBeGranted = (guest: Guest) => ended.every((grant) => mayBeGrantedGuest(guest, grant));
   return refusingAs(`The ended SSH access of ${name} was not closed`, async () => {
     const revocations = await Promise.all(
       ended.map((grant) =>
@@ -65,10 +63,13 @@ export async function planClosing(
     if (deferred) throwRefusal('unavailable', { why: deferred.why ?? '', next: 'wait: the bot tries again' });
 
     const guest = (await reader.guests()).find((one) => one.vmid === vmid && one.status === 'running');
-    const inGuest = guest && ended.length === 0 ? await planLeftovers(guest, person, locks, context) : undefined;
-    const steps = [...revocations.flatMap((revocation) => revocation.steps), ...(inGuest?.steps ?? [])];
+    // After a new MAC address the record no longer fits the guest, but the markers in it still do.
+    const goesByMarkers = revocations.every(({ when }) => when === 'gone');
+    const inGuest =
+      guest && goesByMarkers && mayBeGranted(guest) ? await planLeftovers(guest, person, locks, context) : undefined;
+    const steps = [...(inGuest?.steps ?? []), ...revocations.flatMap((revocation) => revocation.steps)];
     if (steps.length === 0) throwRefusal('conflict', { why: 'Nothing of it is left', next: 'nothing to do' });
-    const [first] = revocations;
+    const first = inGuest?.steps.length ? undefined : revocations[0];
     const label = first ? revokedGuestLabel(first) : guestLabel(guest!);
     const identity = first ? first.grant.identity : inGuest?.mac;
     const lines = revocationLines(revocations, { ...held, queued: [] }, { now: clock.now(), zone, wording: 2 });
@@ -80,6 +81,7 @@ export async function planClosing(
       steps,
       locks: [guestLock(reader.name, vmid)],
       isReportedBySchedule: true,
+      isReadAgain: true,
     };
   });
 }
@@ -90,7 +92,7 @@ async function planLeftovers(guest: Guest, person: string, locks: boolean, conte
   const place = { cluster: reader.name, vmid: guest.vmid, mac };
   const users = await readGuestAccounts(guest, nodes);
   const steps = findLeftovers(place, users, await readGrantHistory(kept), clock.now())
-    .filter(({ period }) => period.grant.person === person)
+    .filter(({ period, isOnRecord }) => period.grant.person === person && !isOnRecord)
     .flatMap((leftover) => leftoverSteps({ ...leftover, isOpen: leftover.isOpen && locks }, guest, place));
   return { mac, steps: steps.map((step): PlannedStep => ({ ...step, alone: true })) };
 }
@@ -113,7 +115,7 @@ function leftoverSteps(
   };
   const suffix = `${vmid} ${user.name}`;
   const steps = markers.map((marker) => removeUnrecordedKeysStep({ ...account, id: marker.replace(/^bascule:/, '') }));
-  if (withdrawn.length > 0) steps.push(removeWithdrawnKeysStep(toPlannedGrant(period.grant, node), user, withdrawn));
+  if (withdrawn.length > 0) steps.push(removeWithdrawnKeysStep(account, period.grant, user, withdrawn));
   steps.push(...endAccountSteps({ ...account, sudo: hasSudo }, !user.ours, { remove: false, suffix }));
   if (isOpen) steps.push(lockAccountStep(account, { suffix }));
   return steps;

@@ -1,7 +1,8 @@
 import type { Card, CardText, Fact } from '../../../src/core/chat/card.ts';
+import type { PlanContext } from '../../../src/core/commands/command.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
-import { cardText } from '../../../src/core/text/card-text.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { bold } from '../../../src/core/text/parts.ts';
 import { resultCard } from '../../cards/change-cards.ts';
 import type { UnmanagedKeys } from '../accounts/unmanaged-keys.ts';
@@ -16,6 +17,10 @@ export type RevokeIntent = {
   readonly locksOut?: true;
   /** Plans up to 0.10.0 lack this, and say that keys “end”. */
   readonly wording?: 2;
+  /** It deletes the bot's accounts whatever keys they hold. Plans up to 0.14.0 lack this, as does one's own removal. */
+  readonly endsSessions?: true;
+  /** Somebody has added keys to an account that it deletes, so others may be using that. */
+  readonly deletesOtherKeys?: true;
   /** What the plan removes. */
   readonly ends: readonly string[];
   /** What the plan cannot remove. */
@@ -29,6 +34,26 @@ export type RevokeIntent = {
 /** A plan that is made again keeps its wording, since other lines would need a new approval. */
 export const wordingField = (previous: Plan<RevokeIntent> | undefined): Pick<RevokeIntent, 'wording'> =>
   previous && !previous.intent.wording ? {} : { wording: 2 };
+
+/** Otherwise the holder would decide, by adding a key, whether their shell survives. What was approved as a lock stays one. */
+export const endsSessions = (holder: string, { asker, previous }: PlanContext<RevokeIntent>): boolean =>
+  !asker.schedule && asker.id !== holder && (!previous || previous.intent.endsSessions === true);
+
+export const sessionFields = (
+  ends: boolean,
+  removals: readonly { readonly deletesOtherKeys?: boolean | undefined }[],
+): Pick<RevokeIntent, 'endsSessions' | 'deletesOtherKeys'> =>
+  ends ? { endsSessions: true, ...(removals.some((one) => one.deletesOtherKeys) && { deletesOtherKeys: true }) } : {};
+
+/** The preview names the other way, since the jobs of such an account end with it. */
+export function keepAccountLines({ intent, target }: Plan<RevokeIntent>): CardText[] {
+  const keep = commandText('ssh revoke', {
+    person: intent.person,
+    ...(target.vmid && { vmid: target.vmid }),
+    account: 'keep',
+  });
+  return intent.deletesOtherKeys ? [cardText`To only lock the account, so that its jobs go on: ${keep}`] : [];
+}
 
 /** An empty list is left out, so that a request of an earlier version keeps its approvals. */
 export function uncheckedFields({

@@ -3,7 +3,7 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
 import { fullDateOfStamp } from '../../cards/full-date.ts';
 import { describeKeptSudo, uncheckedSudoFacts } from '../accounts/sudo.ts';
-import type { ForgottenAccount } from '../accounts/unmanaged-keys.ts';
+import type { ForgottenAccount, StrayKeys } from '../accounts/unmanaged-keys.ts';
 import { kindAndVmid, onceItIsBack } from './granted-guest.ts';
 import { type HeldAccess, queuedWithoutGrant, type Revocation } from './plan-revoke.ts';
 
@@ -88,6 +88,11 @@ export const deferredRevocationDanger = (revocation: Revocation) => ({
 /** A lock ends no session, so somebody who leaves may still be logged in. */
 export const openSessionsLine = (person: string, user: string, vmid: number, guest: string): string =>
   `${NOT_REMOVED}open sessions and cron jobs of ${user} in ${guest}, which has other keys and so is only locked. Next: {root}ssh revoke person:${person} vmid:${vmid} account:remove`;
+
+export function unlockableAccountLine({ guest, user, person }: StrayKeys): string {
+  const next = `{root}ssh revoke person:${person} vmid:${guest.vmid} account:remove`;
+  return `${NOT_REMOVED}the account ${user.name} in ${guestLabel(guest)}, which is open and no longer has Bascule’s mark in its comment. Next: ${next}`;
+}
 
 /** `ssh import` is no way out: it refuses root, and people whose link is gone. */
 export const handAddedKeyLine = (key: string): string => `${NOT_REMOVED}${key}. Next: delete it from that file by hand`;

@@ -28,6 +28,6 @@ export function closingNews(problem: News, closedFor: ClosedFor, reason: CardTex
   return { ...about, ...end, ...worded(title, [reason]), facts: { ...facts, closedFor } };
 }
 
-/** The bot's alerts about itself belong to a cluster only for the sake of its channels. */
+/** The bot's alerts about itself belong to a cluster only for the sake of its channels. Schedules check SSH access. */
 export const isFromMonitoring = ({ kind }: News): boolean =>
-  !isKind(kind, 'bot-trouble', 'store-outdated', 'schedule-blocked');
+  !isKind(kind, 'bot-trouble', 'store-outdated', 'schedule-blocked', 'ssh-access-wrong');

@@ -321,6 +321,8 @@ export interface CommandOffer {
   readonly command: string;
   /** If a value is empty, a form asks for it before the click counts. */
   readonly options: Readonly<Record<string, string>>;
+  /** No plan is made just to check this button, which would read its guest every few minutes while an alert lasts. */
+  readonly plansSlowly?: true;
   /** The single commands that together do the same. The card says how to do by hand those that the set-up cannot. */
   readonly parts?: readonly CommandOffer[];
 }

@@ -97,6 +97,11 @@ export interface Plan<I extends Intent = AnyIntent> {
   readonly isPartial?: true;
   /** The schedule that asks reports a failure itself, and only once, so a failed run gets no card. */
   readonly isReportedBySchedule?: true;
+  /**
+   * The schedule that asks finds out what took effect, and tries again. So a run in doubt ends as failed. Its call cannot
+   * overtake a later run's: the node begins a call within 35 seconds or never, and changes a guest by one call at a time.
+   */
+  readonly isReadAgain?: true;
   /** Another request can take back what the run itself cannot undo. It is not part of the fingerprint. */
   readonly isReversible?: true;
   /** How `recover` brings the guest back, which decides its turn among several. It is not part of the fingerprint. */

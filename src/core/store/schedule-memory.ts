@@ -10,7 +10,7 @@ export interface MemoryPlace {
   readonly schedule: string;
 }
 
-/** This is for everybody but the schedule itself, who only read. */
+/** This is for commands and reports, which only read. */
 export async function readScheduleMemory<T>(
   { store, log }: { readonly store: Pick<Store, 'setting'>; readonly log: Pick<Log, 'warn'> },
   place: MemoryPlace,

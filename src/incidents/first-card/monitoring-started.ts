@@ -143,7 +143,8 @@ export class MonitoringStarted {
 
   /** The card is updated during the start-up phase, and a while longer if it waits for an answer. Then it stays as it is. */
   async show(cluster: string, at: number): Promise<void> {
-    if (!this.#baselines.has(cluster)) return;
+    // Schedules raise alerts also where monitoring is switched off.
+    if (!this.#baselines.has(cluster) || this.#parts.config.clusters[cluster]?.watch.enabled === false) return;
     const { since, until } = await this.baseline(cluster, at);
     const dueAt = this.#dueAt.get(cluster) ?? Number.POSITIVE_INFINITY;
     if (at >= until && (at < dueAt || at >= since + LATE_FINDINGS_MS)) return;

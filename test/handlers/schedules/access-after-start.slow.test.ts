@@ -63,7 +63,7 @@ async function reported(vmid: number): Promise<string> {
   passes(120);
   await world.runs('access-after-start');
   const title = new RegExp(`^.*(SSH access NOT|Resolved: SSH access).* ${vmid} `);
-  return world.alice.sees().findLast((text) => title.test(text)) ?? '';
+  return world.alice.sees().findLast((text) => title.test(text) && /^Alert /m.test(text)) ?? '';
 }
 
 const hasAccount = (vmid: number, user: string) =>
@@ -128,8 +128,8 @@ test('a copy is checked when it is started later, and keys that GitHub no longer
   const byHand = `${ed25519('other')}\n`;
   writeFileSync(inside(copy, 'home/oscar-hub/.ssh/authorized_keys'), byHand, { flag: 'a' });
   await does('ssh revoke person:oscar');
-  await world.alice.reads('SSH access removed', `CT ${copy}`, 'the account is locked');
-  expect([keysOf(copy, 'oscar-hub'), hasSudo(copy, 'oscar-hub')]).toEqual([byHand, false]);
+  await world.alice.reads('SSH access removed', `CT ${copy}`, 'the account is removed');
+  expect([keysOf(copy, 'oscar-hub'), hasAccount(copy, 'oscar-hub')]).toEqual([byHand, false]);
 });
 
 test('a VM whose agent stays silent after a start is reported as not checked, until it answers', async () => {

@@ -4,12 +4,14 @@ import { openStore } from '../../../adapters/store/index.ts';
 import { accessAfterStart } from '../../../handlers/schedules/access-after-start.ts';
 import { accessDeparted } from '../../../handlers/schedules/access-departed.ts';
 import { accessEnded } from '../../../handlers/schedules/access-ended.ts';
+import { accessReconcile } from '../../../handlers/schedules/access-reconcile.ts';
 import { keyDrift } from '../../../handlers/schedules/key-drift.ts';
 import { scheduleSetting } from '../../../src/core/store/json-setting.ts';
 import { saveStoreDoubt } from '../../../src/core/store/store-doubt.ts';
 import { CANCEL_REQUEST } from '../../../src/core/text/common-words.ts';
+import { noticeMessageKey } from '../../../src/messages/keys.ts';
 import { accessIn, REFUSED } from '../../integration/ssh-access/ssh-access.ts';
-import { openWorld, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
+import { OPS, openWorld, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
 import { ed25519 } from '../../support/platforms/github-keys.ts';
 import { behaveAsReleased } from '../../support/released-program.ts';
 import { sitePolicy } from '../site-policy.ts';
@@ -24,14 +26,14 @@ const CLOSED = { isLocked: true, hasSudo: false, hasOurKeys: false };
 const OPEN = { isLocked: false, hasSudo: true, hasOurKeys: true };
 const UNLOCKED = { ...CLOSED, isLocked: false };
 
-async function open(policy = {}, cluster = {}): Promise<void> {
+async function open(policy = {}, cluster = {}, config = {}): Promise<void> {
   const opened = await openWorld({
     ssh: true,
     simulator: { speed: 0 },
     token: 'root@pam!root',
-    config: { policy: { preset: 'solo', ...policy } },
+    config: { policy: { preset: 'solo', ...policy }, ...config },
     cluster,
-    automations: [accessAfterStart, accessDeparted, accessEnded, keyDrift],
+    automations: [accessAfterStart, accessDeparted, accessEnded, keyDrift, accessReconcile],
   });
   world = opened;
   onTestFinished(() => opened.close());
@@ -68,11 +70,14 @@ async function granted(vmid: number, terms = 'for:1h'): Promise<void> {
 }
 
 /** The schedules get two rounds after so many minutes. */
-async function after(minutes: number): Promise<void> {
+async function after(
+  minutes: number,
+  schedules = ['access-after-start', 'access-departed', 'access-ended'],
+): Promise<void> {
   for (const seconds of [minutes * 60, 60]) {
     passes(seconds);
     await world.settled();
-    for (const name of ['access-after-start', 'access-departed', 'access-ended']) await world.runs(name);
+    for (const name of schedules) await world.runs(name);
   }
 }
 
@@ -84,20 +89,32 @@ const account = (vmid: number) => ({
   hasOurKeys: keysOf(vmid, USER).includes('bascule:'),
 });
 const cards = (words: string) => world.alice.sees().filter((text) => text.includes(words));
+const alerts = async () => (await world.store.incidents({ states: ['open'] })).map(({ key }) => key).sort();
+function editPasswd(vmid: number, from: string | RegExp, to: string): void {
+  const passwd = inside(vmid, 'etc/passwd');
+  writeFileSync(passwd, readFileSync(passwd, 'utf8').replace(from, to));
+}
+const reopen = (vmid: number) => editPasswd(vmid, '/bascule-locked/bin/bash/nologin', '/bin/bash');
+const forbidding = (schedule: string) =>
+  sitePolicy(
+    `@id("site.no")\nforbid (principal == Automation::"${schedule}", action == Action::"ssh.revoke", resource);`,
+  ).policy;
 
-test('an expiry locks the account without a word, and a new grant opens it without the keys that were added', async () => {
+test('an expiry locks the account, says only which other keys that disables, and a new grant opens it without the keys that were added', async () => {
   await open();
   world.simulator.allowVms('200');
   world.guest(200)!.config.agent = '1';
   for (const vmid of [120, 110]) await granted(vmid);
-  await granted(200, 'for:1h jump:no');
+  await does('ssh grant person:oscar vmid:200 sudo:yes for:1h jump:no');
   await does('ct stop 110');
   await after(55);
   expect(account(120)).toEqual(OPEN);
   const messages = world.alice.sees().length;
   await after(5);
   expect([account(120), account(200), account(110)]).toEqual([CLOSED, CLOSED, OPEN]);
-  expect(world.alice.sees()).toHaveLength(messages);
+  expect(world.alice.sees().slice(messages)).toEqual([
+    expect.stringMatching(/CT 120.*disables 1 key added by hand: laptop/s),
+  ]);
   await does('ct start 110');
   await after(0);
   expect([account(110), await grants(), jump()]).toEqual([CLOSED, [], '']);
@@ -127,13 +144,22 @@ test.each(['ssh extend person:oscar vmid:120 for:8h', 'ssh grant person:oscar vm
   },
 );
 
-test('an account that Bascule did not create loses only its keys and its sudo', async () => {
+test('an account that was given a full name loses its keys and sudo, and is an alert until it is deleted', async () => {
   await open();
   await granted(120);
-  const passwd = inside(120, 'etc/passwd');
-  writeFileSync(passwd, readFileSync(passwd, 'utf8').replace(/bascule=[^:]*/, 'Oscar'));
+  editPasswd(120, /bascule=[^:]*/, 'Oscar');
   await after(60);
-  expect([account(120), keysOf(120, USER)]).toEqual([UNLOCKED, `${LAPTOP} laptop\n`]);
+  expect([account(120), keysOf(120, USER), await alerts()]).toEqual([
+    UNLOCKED,
+    `${LAPTOP} laptop
+`,
+    ['ssh-access/120'],
+  ]);
+  await does('person remove oscar');
+  await world.alice.reads('NOT everywhere', `the account ${USER} in CT 120`);
+  await does(() => world.alice.clicks('Delete account of oscar in 120'));
+  await after(0);
+  expect([passwdLine(120), await alerts()]).toEqual([undefined, []]);
 });
 
 test('a node that cannot lock removes keys and sudo, is reported once, and locks after its update', async () => {
@@ -141,25 +167,158 @@ test('a node that cannot lock removes keys and sudo, is reported once, and locks
   const update = behaveAsReleased(world.simulator.sshd(world.guest(120)!.node).program);
   await granted(120);
   await does('ssh extend person:oscar vmid:120 for:70min');
-  const messages = world.alice.sees().length;
   for (const minutes of [70, 10, 60]) await after(minutes);
   expect(account(120)).toEqual(UNLOCKED);
-  expect(world.alice.sees().slice(messages)).toEqual([expect.stringMatching(/NOT closed.*bascule node update/s)]);
+  expect(cards('· warning')).toEqual([expect.stringMatching(/NOT closed.*bascule node update/s)]);
   update();
   await after(0);
   expect(account(120)).toEqual(CLOSED);
-  expect(world.alice.sees().slice(messages)).toEqual([expect.stringContaining('Resolved')]);
+  expect(cards('· warning')).toEqual([expect.stringContaining('Resolved')]);
+  expect(await alerts()).toEqual([]);
 });
 
-test('person remove says so where a node cannot lock, and the removal of the account that it names works', async () => {
-  await open();
-  behaveAsReleased(world.simulator.sshd(world.guest(120)!.node).program);
+test.each([
+  ['is forbidden', () => open(forbidding('access-ended'))],
+  ['is switched off', () => open({}, {}, { automations: { 'access-ended': { enabled: false } } })],
+])('where access-ended %s, neither the night nor a reboot locks the account, which is an alert', async (how, opens) => {
+  await opens();
+  const schedules = ['access-after-start', ...(how === 'is forbidden' ? ['access-ended'] : [])];
   await granted(120);
-  const removal = 'ssh revoke person:oscar vmid:120 account:remove';
-  expect(await does('person remove oscar', 'failed')).toContain(removal);
-  await world.alice.reads('partly done', 'bascule node update');
-  await does(removal);
-  expect(passwdLine(120)).toBeUndefined();
+  await after(60, [...schedules, 'access-reconcile']);
+  await does('ct reboot 120');
+  await after(2, schedules);
+  expect([account(120), await grants(), await alerts()]).toEqual([UNLOCKED, [], ['ssh-access/120']]);
+});
+
+test('an account that an admin has reopened is an alert once anybody has seen it, and no reboot locks it', async () => {
+  await open();
+  await granted(120);
+  await after(60);
+  reopen(120);
+  await world.nina.says('ssh who 120');
+  await world.nina.reads('may log in');
+  await after(1);
+  await world.alice.reads('NOT closed', 'Somebody has opened it again');
+  await does('ct reboot 120');
+  await after(2);
+  expect([account(120), await alerts()]).toEqual([UNLOCKED, ['ssh-access/120']]);
+  await does(() => world.alice.clicks('Close oscar in 120'));
+  await after(0);
+  expect([account(120), await alerts()]).toEqual([CLOSED, []]);
+});
+
+test('an idle day reads a copy and an open account ever more rarely, and never a VM that root has not allowed', async () => {
+  await open(forbidding('access-ended'));
+  await granted(117, 'for:30d');
+  await granted(120);
+  await does('clone 117 trial newid:150');
+  await does('ct start 150');
+  Object.assign(world.guest(200)!, { startedAt: world.tasks.now() });
+  const schedules = ['access-after-start', 'access-ended'];
+  for (const minutes of [60, 240, 480]) await after(minutes, schedules);
+  expect(await alerts()).toEqual(['ssh-access/120', 'ssh-access/150']);
+  const reads: number[] = [];
+  for (const node of world.simulator.nodes) {
+    const program = world.simulator.nodeProgram(node);
+    const answer = program.answer.bind(program);
+    program.answer = (input) => {
+      const { verb, args } = JSON.parse(input.toString());
+      if (verb === 'ct.users') reads.push(args.vmid);
+      return answer(input);
+    };
+  }
+  for (let hours = 0; hours < 24; hours += 2) await after(119, schedules);
+  expect(new Set(reads)).toEqual(new Set([120, 150]));
+  expect(reads.filter((vmid) => vmid === 150).length).toBeLessThanOrEqual(2);
+  expect(reads.length).toBeLessThanOrEqual(8);
+});
+
+test('the notices of 0.14.0 point to the alert after the upgrade, and its earlier account still waits for a person', async () => {
+  await open();
+  for (const vmid of [110, 120]) await granted(vmid);
+  const place = { platform: 'slack', channel: OPS } as const;
+  await world.bot.outbox.show(noticeMessageKey('off', 'old', 0), place, { title: 'An old notice', tone: 'warning' });
+  await world.alice.reads('An old notice');
+  await world.restart(async () => {
+    passes(7200);
+    const now = world.clock.now();
+    // As the store's migration leaves it.
+    const guests = { 110: { owners: { [USER]: 'access-ended' } } };
+    const store = await openStore(world.config.store);
+    const memory = { since: now, seenUntil: now, guests, notices: ['old'] };
+    await store.saveSetting(scheduleSetting('off', 'access-ended', 'kept'), JSON.stringify(memory));
+    await store.close();
+  });
+  await after(1);
+  expect([cards('An old notice'), cards('it is an alert now').length]).toEqual([[], 1]);
+  expect([account(110), await alerts()]).toEqual([UNLOCKED, ['ssh-access/110', 'ssh-access/120']]);
+});
+
+test('a closing that a broken line leaves in doubt blocks nothing, is tried again, and spares a newer grant', async () => {
+  await open();
+  for (const vmid of [110, 120]) await granted(vmid);
+  const mend = [110, 120].map((vmid) => {
+    const program = world.simulator.nodeProgram(world.guest(vmid)!.node);
+    const answer = program.answer.bind(program);
+    const error = { kind: 'in-doubt', what: 'unknown', why: 'no result', next: '' };
+    program.answer = async (input) => {
+      const { id, verb, mode } = JSON.parse(input.toString());
+      if (verb !== 'ct.user.ensure' || mode === 'dry-run') return answer(input);
+      const body =
+        mode === 'run' ? { ok: false, error } : { ok: true, result: { state: 'unknown', evidence: 'no answer' } };
+      return { code: mode === 'run' ? 9 : 0, stdout: JSON.stringify({ v: 1, id, ...body }), stderr: '' };
+    };
+    return () => Object.assign(program, { answer });
+  });
+  await after(60);
+  const closings = await world.store.requests({ commands: ['ssh revoke'] });
+  expect(closings.map(({ state, note }) => [state, /it is unknown whether/.test(note)])).toEqual(
+    closings.map(() => ['failed', true]),
+  );
+  expect(await alerts()).toEqual(['ssh-access/110', 'ssh-access/120']);
+  for (const one of mend.toReversed()) one();
+  await does('ssh grant person:oscar vmid:120 sudo:yes');
+  await after(5);
+  expect([account(110), account(120), await alerts()]).toEqual([CLOSED, OPEN, []]);
+});
+
+test('under a ChrootDirectory the lock sets the keys aside, and keys under an earlier lock are an alert', async () => {
+  await open();
+  const chroot = (vmid: number) =>
+    appendFileSync(
+      inside(vmid, 'etc/ssh/sshd_config'),
+      `
+Match User ${USER}
+  ChrootDirectory /srv
+`,
+    );
+  const hasKeyFile = (vmid: number) => existsSync(inside(vmid, `home/${USER}/.ssh/authorized_keys`));
+  for (const vmid of [110, 120]) await granted(vmid);
+  chroot(120);
+  await after(60);
+  expect([hasKeyFile(110), hasKeyFile(120), await alerts()]).toEqual([true, false, []]);
+  chroot(110);
+  await after(1, ['access-reconcile']);
+  await world.alice.reads('NOT closed', 'ChrootDirectory');
+  await does(() => world.alice.clicks('Close oscar in 110'));
+  await after(0);
+  expect([hasKeyFile(110), await alerts()]).toEqual([false, []]);
+});
+
+test('access ends after a new MAC address, and a key that is deleted on GitHub leaves a copy too', async () => {
+  await open();
+  world.github.change('oscar-hub', ed25519('oscar'), ed25519('stolen'));
+  await granted(117, 'for:8h');
+  await granted(120);
+  await does('clone 117 trial newid:150');
+  await does('ct start 150');
+  await after(2);
+  const { config } = world.guest(120)!;
+  config['net0'] = String(config['net0']).replace(/hwaddr=[^,]+/, 'hwaddr=BC:24:11:5A:17:C3');
+  world.github.change('oscar-hub', ed25519('oscar'));
+  await after(60, ['access-ended', 'key-drift', 'access-after-start']);
+  const keys = ['oscar', 'stolen'].filter((name) => keysOf(150, USER).includes(ed25519(name)));
+  expect([account(120), keys, account(150)]).toEqual([CLOSED, ['oscar'], OPEN]);
 });
 
 test('access ends also on a cluster that has no channel, where a failure goes to the log', async () => {
@@ -207,29 +366,30 @@ test('a read-only bot and a policy that forbids it only report', async () => {
   await world.alice.says('readonly on reason:audit');
   await world.alice.reads('audit');
   for (const minutes of [60, 30]) await after(minutes);
-  expect([account(110), account(120), cards('NOT closed').length]).toEqual([OPEN, OPEN, 2]);
+  expect([account(110), account(120), await alerts()]).toEqual([OPEN, OPEN, ['ssh-access/110', 'ssh-access/120']]);
   await world.alice.says('readonly off reason:done');
   await expect.poll(() => world.alice.sees().at(-1)).toMatch(/off/i);
   await after(1);
-  expect([account(110), account(120), cards('NOT closed').length]).toEqual([OPEN, CLOSED, 1]);
+  expect([account(110), account(120), await alerts()]).toEqual([OPEN, CLOSED, ['ssh-access/110']]);
 });
 
-test('removals find the accounts of ended grants, and delete only those without other keys', async () => {
+test('removals find the accounts of ended grants, and delete them whatever keys were added, which the plan names', async () => {
   await open();
-  await granted(120);
-  await does('ssh grant person:oscar vmid:110 for:1h');
+  for (const vmid of [110, 120]) await granted(vmid);
   await after(60);
-  await does('ssh revoke person:oscar');
+  expect(await does('ssh revoke person:oscar vmid:110')).toMatch(
+    /removed with the account: laptop.*account:keep|account:keep.*removed with the account: laptop/s,
+  );
   expect([passwdLine(110), account(120)]).toEqual([undefined, CLOSED]);
-  await world.alice.says('ssh revoke person:oscar vmid:120');
-  await world.alice.reads('is locked', 'account:remove');
   await does('person remove oscar');
-  await world.alice.reads('NOT everywhere', `open sessions and cron jobs of ${USER}`);
-  await does('ssh revoke person:oscar vmid:120 account:remove');
-  expect(passwdLine(120)).toBeUndefined();
+  expect([passwdLine(120), keysOf(120, USER)]).toEqual([
+    undefined,
+    `${LAPTOP} laptop
+`,
+  ]);
 });
 
-test('accounts of grants that ended before the upgrade are listed once, and only the button closes them', async () => {
+test('accounts of grants that ended before the upgrade are alerts, and only the button closes them', async () => {
   await open();
   for (const vmid of [110, 120]) await granted(vmid);
   await does('snapshot create 120 before');
@@ -244,8 +404,10 @@ test('accounts of grants that ended before the upgrade are listed once, and only
   await does('ct reboot 110');
   await after(2);
   expect([account(110), account(120)]).toEqual([UNLOCKED, UNLOCKED]);
-  expect(cards('Accounts still OPEN')).toEqual([expect.stringContaining('1 key added by hand')]);
-  await does(() => world.alice.clicks('Close oscar in 2 guests'));
+  expect(cards('before Bascule locked accounts')).toEqual(
+    Array(2).fill(expect.stringContaining('1 key added by hand')),
+  );
+  for (const vmid of [110, 120]) await does(() => world.alice.clicks(`Close oscar in ${vmid}`));
   expect([account(110), account(120)]).toEqual([CLOSED, CLOSED]);
 
   await after(24 * 60);
@@ -292,7 +454,7 @@ test('in a copy a current grant is reported, and closed when it ends', async () 
   await after(175);
   expect([account(150), cards('NOT as granted').length]).toEqual([OPEN, 1]);
   await after(4);
-  expect([account(117), account(150), cards('NOT as granted')]).toEqual([CLOSED, CLOSED, []]);
+  expect([account(117), account(150), await alerts()]).toEqual([CLOSED, CLOSED, []]);
 });
 
 test('a key that is deleted on GitHub is removed, also after a rollback, and a new one is not added', async () => {
@@ -310,7 +472,7 @@ test('a key that is deleted on GitHub is removed, also after a rollback, and a n
   expect([keys(), account(120)]).toEqual([['oscar'], OPEN]);
 });
 
-test('the grants of somebody who leaves end as by expiry, unless others leave too', async () => {
+test('the grants of somebody who leaves end as by expiry unless most leave, and they get no new one', async () => {
   await open();
   await granted(120, 'for:8h');
   async function leave(...names: (keyof typeof PEOPLE)[]): Promise<void> {
@@ -319,12 +481,21 @@ test('the grants of somebody who leaves end as by expiry, unless others leave to
     await world.bot.selfMonitor.pass();
     await after(1);
   }
-  await leave('oscar', 'nina');
+  await leave('oscar', 'nina', 'vera');
   expect(account(120)).toEqual(OPEN);
+  await world.alice.reads('oscar still has SSH access', 'most people were gone at once');
   await leave();
-  await leave('oscar');
+  await leave('oscar', 'nina');
   expect([account(120), await grants(), jump()]).toEqual([CLOSED, [], '']);
   expect(cards('oscar has left the chat')).toHaveLength(1);
+  await world.alice.says('ssh grant person:oscar vmid:110');
+  await world.alice.reads('has left the chat, and so gets no SSH access');
+
+  await leave('oscar', 'nina');
+  await world.alice.reads('oscar may still have SSH access', 'Remove all access');
+  await does('person remove oscar');
+  await leave('oscar', 'nina');
+  expect((await alerts()).filter((key) => key.includes('oscar'))).toEqual([]);
 });
 
 test('a name that goes to another GitHub account gets a new home, and stays open when its first holder is removed', async () => {

@@ -21,11 +21,12 @@ test('every night, keys in a guest that differ from the records are reported onc
   await world.alice.reads(
     'SSH access NOT as granted',
     `${fingerprint(NEW)} ed25519 was not granted`,
-    '1 older finding is still there',
+    'Remove alice from 103',
   );
-  const told = world.alice.sees().filter((text) => text.includes('on cluster off')).length;
+  expect(await world.store.incidents({ states: ['open'] })).toMatchObject([{ kind: 'ssh-access-wrong' }]);
+  const told = world.alice.sees().filter((text) => text.includes('SSH access')).length;
   await world.runs('access-reconcile');
-  expect(world.alice.sees().filter((text) => text.includes('on cluster off'))).toHaveLength(told);
+  expect(world.alice.sees().filter((text) => text.includes('SSH access'))).toHaveLength(told);
   expect(keysOf(103)).toBe(slipped);
 });
 

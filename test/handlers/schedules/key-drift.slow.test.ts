@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { GRANT_RECORDS, IGNORED_KEY_CHANGE_RECORDS } from '../../../src/core/store/kept-records.ts';
-import { OPS } from '../../support/fakes/bot-world.ts';
-import { fingerprint } from '../../support/platforms/github-keys.ts';
+import { OPS, PEOPLE } from '../../support/fakes/bot-world.ts';
+import { ed25519, fingerprint } from '../../support/platforms/github-keys.ts';
 import { MINE, NEW, OTHER, openKeysWorld } from '../ssh/access-world.ts';
 
 test('changed keys on GitHub post one alert, which no stranger can apply, and Keep old keys ends until the next change', async () => {
@@ -136,7 +136,7 @@ test('its budget holds a schedule back, and the card says so', async () => {
   await world.nina.clicks('Approve', 'CT 104');
   await world.becomes('done', 'ssh grant');
   world.github.change('alice-hub');
-  world.github.change('oscar-hub');
+  world.github.change('oscar-hub', NEW);
   await world.runs('key-drift');
   await world.alice.reads(
     'GitHub keys CHANGED: oscar',
@@ -145,4 +145,43 @@ test('its budget holds a schedule back, and the card says so', async () => {
   const made = (await world.store.requests({ limit: 50 })).filter(({ command }) => command === 'ssh sync');
   expect(made.map(({ options }) => options['person'])).toEqual(['alice']);
   expect(keysOf(104, 'oscar-hub')).toContain('bascule:');
+});
+
+test('no card is green while a grant has no key, its holder is told once, and there are no old keys to keep', async () => {
+  const { world, granted } = await openKeysWorld({}, 'apply');
+  await granted(103);
+  world.github.change('alice-hub');
+  for (const _ of [1, 2, 3]) await world.runs('key-drift');
+  await world.oscar.reads('NO SSH key: alice', 'cannot log in to 103');
+  world.github.change('alice-hub', NEW);
+  await world.runs('key-drift');
+  expect(await world.oscar.reads('1 key added', 'cannot log in', 'Apply')).not.toContain('Keep old keys');
+  const told = world.alice.sees().filter((text) => text.includes('Your SSH access has NO key'));
+  expect(told).toEqual([expect.stringContaining(PEOPLE.alice.slack)]);
+  expect(world.oscar.sees().join()).not.toContain('Resolved');
+  await world.oscar.says('ssh keep alice');
+  await world.oscar.reads('there is none to keep');
+});
+
+test('empty lists for most people remove no key, but one person’s does, and names where else it was seen', async () => {
+  const { world, granted, grants, byHand } = await openKeysWorld({}, 'apply');
+  await granted(103);
+  await world.oscar.says('ssh grant person:@oscar vmid:103');
+  await world.nina.clicks('Approve', ' for oscar');
+  await world.becomes('done', 'ssh grant');
+  byHand(110, 'deploy', [`${MINE} laptop`], 1100);
+  await world.runs('access-reconcile');
+  const keyCounts = async () => (await grants()).map(({ fingerprints }) => fingerprints.length).sort();
+  async function shows(lists: Record<string, string[]>): Promise<void> {
+    for (const [login, keys] of Object.entries(lists)) world.github.change(login, ...keys);
+    world.clock.passes(3_600_000);
+    for (const _ of [1, 2]) await world.runs('key-drift');
+  }
+  await shows({ 'alice-hub': [], 'oscar-hub': [] });
+  await world.oscar.reads('no keys for most people at once', 'Keep old keys');
+  expect(await keyCounts()).toEqual([1, 1]);
+  await shows({ 'alice-hub': [MINE], 'oscar-hub': [ed25519('oscar')] });
+  await shows({ 'alice-hub': [] });
+  expect(await keyCounts()).toEqual([0, 1]);
+  await world.oscar.reads('NO SSH key: alice', 'deploy in 110');
 });

@@ -46,7 +46,7 @@ test('of a stopped container the way in closes at once, and its keys go when it 
   await world.becomes('done', 'ssh sync');
   expect(keysOf(103, 'alice-hub')).toBe('');
   expect(await grants()).toMatchObject([{ fingerprints: [] }]);
-  await world.alice.reads('Resolved: GitHub keys');
+  await world.alice.reads('NO SSH key: alice');
 });
 
 test('a key that people take away from a stopped container is out of it once it runs, and nobody is alarmed', async () => {
@@ -96,7 +96,7 @@ test('a key that is taken away while a renewal waits for the container is out of
   );
   await world.runs('key-drift');
   await world.slack.waitFor(() => keysOf(103, 'alice-hub') === '', 'no key in 103');
-  await world.alice.reads('Resolved: GitHub keys');
+  await world.alice.reads('NO SSH key: alice');
 });
 
 test('what waits for a container is carried out once it runs, and dropped when its lease is over first', async () => {

@@ -51,6 +51,9 @@ async function after(ms: number): Promise<readonly Notice[]> {
     people: async () => [],
     endedRequests: async () => [],
     departures: async () => [],
+    runs: () => true,
+    showAlerts: async () => {},
+    tellPerson: async () => {},
     isReadOnly: false,
     recall: recalling(() => kept),
     async remember(value) {

@@ -41,7 +41,6 @@ import {
   queuedRemoval,
   type Row,
   STOPPED,
-  stampIn,
   WHOLE,
 } from './scenario.ts';
 
@@ -217,7 +216,6 @@ describe('which access is revoked', () => {
 
 describe('a schedule', () => {
   const nothingPending = refused('conflict', 'No approved removal');
-  const ended = { until: stampIn(0) };
   test.each<Row>([
     ['reads a stored order to remove the account', queuedRemoval({}, { account: 'remove' }), { risks: ['queued'] }],
     ['reads one to remove only its own', queuedRemoval({}, { account: 'ours' }), { risks: ['queued'] }],
@@ -253,12 +251,6 @@ describe('a schedule', () => {
       'then does nothing until the jump host is back',
       { ...JUMP_OFFLINE, ...queuedRemoval({ jump: jumpVia('ovh4') }), users: [] },
       { kind: 'conflict' },
-    ],
-    ['cleans up access that has ended', { schedule: 'access-reconcile', grants: [ended] }, { risks: ['ended'] }],
-    [
-      'does not while any of it lasts',
-      { schedule: 'access-reconcile', grants: [ended, { user: 'second' }] },
-      refused('conflict', 'not ended'),
     ],
   ])('%s', (_name, scenario, expected) =>
     expectSshPlan('ssh revoke', scenario, expected, { ...HAS_ACCESS, schedule: 'queued-grants' }),

@@ -346,7 +346,7 @@ describe('somebody who was let in before the config listed them', () => {
     await open();
     await approved('person add person:<@U0MALLORY|alice> github:mallory-hub', 'link mallory');
     await approved('ssh grant person:<@U0MALLORY> vmid:103', 'CT 103');
-    world.github.change('mallory-hub', ed25519('new'));
+    world.github.change('mallory-hub', ed25519('mallory'), ed25519('new'));
     await world.runs('key-drift');
     await world.oscar.clicks('Keep old keys', 'GitHub keys CHANGED');
     await world.oscar.runsIt('keep the old keys');

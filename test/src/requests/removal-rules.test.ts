@@ -24,6 +24,7 @@ test.each<[string, boolean, Partial<RequestRecord>, Partial<Plan>]>([
   ['revoke all of it', true, {}, { intent: {}, target: { kind: 'person', id: 'vera', name: 'vera' } }],
   ['do so with account:keep', true, { options: { account: 'keep' } }, {}],
   ['also delete the account', false, { options: { account: 'remove' } }, {}],
+  ['delete an account with other keys', false, {}, { intent: { person: 'vera', deletesOtherKeys: true } }],
   ['remove the person', false, { action: 'person.remove' }, {}],
   ['revoke an operator’s access', false, {}, { intent: { person: 'oscar' } }],
   ['revoke access whose holder is unknown', false, {}, { intent: {} }],

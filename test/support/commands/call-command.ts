@@ -215,6 +215,7 @@ export function planContext(world: FakeWorld, around: Around = {}): PlanContext 
     asker: around.asker ?? alice,
     factor: async (person) => around.factors?.[person],
     rolesOf: async () => around.roles ?? [],
+    hasDeparted: async () => false,
     departureOf: async () => ({ unlinked: [] }),
     removed: { has: () => !!around.removal, recordsOf: () => [around.removal ?? []].flat(), accountsOf: () => [] },
     clock: clockAt(around.now),

@@ -12,7 +12,7 @@ export const LEFT_OUT: Readonly<Record<string, readonly NewsKind[]>> = {
     'vpn-ok', 'share-ok', 'kubernetes-ok', 'host-ok', 'host-back', 'system-backup-ok', 'site-ok', 'copy-ok',
     'certificate-ok', 'updates-available', 'test', 'ct-created', 'guest-up', 'guest-service-ok', 'cluster-seen',
     'monitored-again', 'system-disk-included', 'safety-backup-protected', 'bot-ok', 'backup-node-died',
-    'ha-can-start', 'mount-backed-up', 'backup-test-passed', 'backup-of-test-copy',
+    'ssh-access-ok', 'ha-can-start', 'mount-backed-up', 'backup-test-passed', 'backup-of-test-copy',
   ],
   'It is a stage or the aftermath of a node’s outage. The stories judge the alert of the node, up to its failover.': [
     'node-reboot', 'node-fencing-started', 'node-fenced', 'fencing-stalled', 'ha-failover', 'ha-failover-failed',
@@ -38,4 +38,5 @@ export const LEFT_OUT: Readonly<Record<string, readonly NewsKind[]>> = {
   ],
   'It is always told, which test/src/core/alerts/exceptions.test.ts checks for each source.': ['guest-runs-twice', 'cluster-split', 'disk-in-doubt', 'unfinished-receive'],
   'It is about the bot, so no state of the cluster gives a verdict.': ['not-monitored', 'bot-trouble', 'store-outdated', 'schedule-blocked'],
+  'It needs grants and accounts, which test/handlers/schedules/access-ended.slow.test.ts has.': ['ssh-access-wrong'],
 };

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { readFindingId } from '../../../../adapters/store/format-9/access-memories.ts';
 import { type Around, answerOf, commandNamed } from '../../../support/commands/call-command.ts';
 import { accessGranted, around, granted } from '../../../support/commands/fake-access.ts';
 import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
@@ -17,14 +18,14 @@ const AT = Date.parse('2026-11-15T02:40Z');
 const listWith = (memories: Around['memories'], more: Around = {}) =>
   answerOf('ssh who', {}, fourNodes(), around(accessGranted(), { memories, ...more }));
 
-/** As 0.8.0 and 0.9.0 stored them. */
+/** As 0.8.0 and 0.9.0 stored them, and the store's migration reads them. */
 const KNOWN = [
   '103/foreign/103 root: SHA256:abc/def+1 ed25519 (paul@home) command="run --token s3cret (x)"',
   '103/foreign/103 root: SHA256:ghi rsa command="other (s3cret)"',
   '110/unknown/110 bob: SHA256:jkl ed25519 is from an earlier grant to bob (bascule:r-0)',
   '110/unseen/CT 110 metabase: no answer',
   'bascule-jump of ovh1/foreign/bascule-jump of ovh1: SHA256:mno ed25519 (olga@home) opens every address',
-];
+].flatMap(readFindingId);
 
 test('the findings of an earlier version are listed without the options of their keys, and without a made-up time', async () => {
   const card = await listWith({ 'access-reconcile': { known: KNOWN } });
@@ -52,9 +53,9 @@ test('nothing is said of a hidden guest', async () => {
 });
 
 test('a key that came back with a rollback is listed before the next night', async () => {
-  const card = await listWith({
-    'access-after-start': { 110: { card: { ids: [KNOWN[2]] } }, 103: { card: { ids: ['unread'] } } },
-  });
+  const guest = { vmid: 110, type: 'lxc', name: 'metabase' };
+  const problem = { showAt: 0, headline: '', guest, findings: [KNOWN[2]], lines: [], offers: [] };
+  const card = await listWith({ 'access-ended': { seenUntil: 0, guests: { 110: { problem } } } });
   expect(card.table?.rows.map(([, person]) => person)).toEqual(['bob', 'Alice as alice-hub']);
 });
 

@@ -15,10 +15,10 @@ use Bascule::Commands qw(failure_reason ok);
 use Bascule::Exporter qw(import);
 use Bascule::Guests::Config qw($KIND);
 use Bascule::Guests::Inside qw(inside_each script_argv);
-use Bascule::Guests::Running qw(must_inside);
+use Bascule::Guests::Running qw(inside must_inside);
 
 our @EXPORT_OK = qw(
-    %PROGRAMS_FOR account_to_check login_facts login_obstacles missing_for_ssh package_manager read_sshd
+    %PROGRAMS_FOR account_to_check has_chroot login_facts login_obstacles missing_for_ssh package_manager read_sshd
     read_started_sshd start_obstacles sudo_ignores_us unit_to_start
 );
 
@@ -89,7 +89,21 @@ sub read_sshd {
     return { %seen, listens => [sshd_sockets(\%seen)] };
 }
 
-# Does the same, but gives the sshd of a guest that has just been started so many seconds to listen.
+# With a ChrootDirectory, sshd does not look for the account's shell, and so ignores our lock.
+sub has_chroot {
+    my ($vmid, $name) = @_;
+    my @ask  = ($vmid, ['sshd', '-T', '-C', "user=$name,$ANY_CONNECTION"], {});
+    my $said = inside(@ask);
+    if ("$said->{out}$said->{err}" =~ m{Missing\sprivilege\sseparation\sdirectory:\s/run/sshd}x) {
+        inside($vmid, [qw(mkdir -p -m 755 /run/sshd)], {});
+        $said = inside(@ask);
+    }
+    return $said->{out} =~ /^chrootdirectory[ ](?!none$)/mx ? 1 : 0 if ok($said);
+    # An sshd that cannot read its settings may still run with earlier ones.
+    return ok(inside($vmid, ['grep', '-rqsiE', '^[[:space:]]*ChrootDirectory', '/etc/ssh'], {})) ? 1 : 0;
+}
+
+# Does the same as read_sshd, but gives the sshd of a guest that has just been started so many seconds to listen.
 sub read_started_sshd {
     my ($vmid, $name, $seconds) = @_;
     my $until = time + $seconds;

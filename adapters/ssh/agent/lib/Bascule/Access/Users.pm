@@ -8,9 +8,9 @@ use utf8;
 
 use Bascule::Access::AccountLock qw(has_our_lock lock_account);
 use Bascule::Access::Expiry qw(expiry_in_utc must_support_expiry);
-use Bascule::Access::Homes qw(add_account is_placeholder read_homes reserve_uid stray_homes);
+use Bascule::Access::Homes qw(add_account is_placeholder read_homes reserve_uid set_keys_aside stray_homes);
 use Bascule::Access::KeyLines qw(key_facts);
-use Bascule::Access::Sshd qw(account_to_check login_facts);
+use Bascule::Access::Sshd qw(account_to_check has_chroot login_facts);
 use Bascule::Access::Sudoers qw(sudoers_verdict);
 use Bascule::Access::SudoersFiles qw(read_sudoers);
 use Bascule::Answers qw(bad_input fault flag visible);
@@ -95,7 +95,7 @@ sub ct_users {
     my @found;
     my $reads = 0;
     for my $user (@users) {
-        my @files = grep { $there->{$_} } map { "$user->{home}/.ssh/$_" } qw(authorized_keys authorized_keys2);
+        my @files = grep { $there->{$_} } key_files($user);
         my $person = $user->{uid} >= 1000 && $user->{uid} < 65_534;
         next if !@files && (!$person || is_placeholder($user) && $user->{locked});
         # Each file is one more round trip, and a container decides how many there are.
@@ -139,8 +139,22 @@ sub user_facts {
         locked => flag($user->{locked}), expired => flag($user->{expired}), groups => [map { visible($_, 100) } @{ $user->{groups} }],
         ours => flag($user->{gecos} =~ /\Abascule=/x), note => visible($user->{gecos}, 200), keys => \@keys,
         troubles => [map { $_->{why} } @troubles],
+        has_our_lock($user) && keys_bypass_lock($vmid, $user, $there) ? (keysBypassLock => flag(1)) : (),
         @troubles && !grep({ !$_->{was_read} } @troubles) ? (reason => 'strict-modes') : (),
     };
+}
+
+sub key_files {
+    my ($user) = @_;
+    return map { "$user->{home}/.ssh/$_" } qw(authorized_keys authorized_keys2);
+}
+
+# Whether a key would open the account despite our lock. $there is what stat_inside has said about its key files.
+sub keys_bypass_lock {
+    my ($vmid, $user, $there) = @_;
+    $there //= stat_inside($vmid, key_files($user));
+    return 0 if !grep { $there->{$_} && $there->{$_}{kind} ne 'regular empty file' } key_files($user);
+    return has_chroot($vmid, $user->{name});
 }
 
 # Lists why sshd would refuse this user's keys. StrictModes wants the home, .ssh and the file to belong to the user or root,
@@ -192,6 +206,7 @@ sub ensure_state {
     my $evidence = "account $args->{user}, uid $user->{uid}, " . ($user->{gecos} eq gecos_of($args->{marker}) ? 'with' : 'without') . " the marker, " . ($has_sudo ? 'with' : 'without') . ' our sudo line';
     $evidence .= has_our_lock($user) ? ', locked' : ', not locked' if $args->{lock};
     return { state => 'partial', evidence => $evidence } if $has_sudo != $args->{sudo} || $args->{lock} && !has_our_lock($user);
+    return { state => 'partial', evidence => "$evidence, with keys and a ChrootDirectory" } if $args->{lock} && keys_bypass_lock($args->{vmid}, $user);
     return { state => $user->{gecos} eq gecos_of($args->{marker}) ? 'done' : 'already', evidence => $evidence };
 }
 
@@ -244,7 +259,10 @@ sub ct_user_lock {
     my $sudo  = set_sudo($vmid, $name, 0, stat_inside($vmid, sudo_file($name))->{ sudo_file($name) }, $what);
     my $locks = $user && !has_our_lock($user);
     lock_account($vmid, $user, $what) if $locks;
-    return { vmid => $vmid, user => $name, made => flag(0), sudo => flag(0), changed => flag($locks || $sudo) };
+    # This comes last, so that its failure cannot prevent the lock.
+    my $moves = $user && keys_bypass_lock($vmid, $user);
+    set_keys_aside($vmid, $name, $user->{home}, "the keys of $name in $KIND $vmid were not set aside") if $moves;
+    return { vmid => $vmid, user => $name, made => flag(0), sudo => flag(0), changed => flag($locks || $sudo || $moves) };
 }
 
 # Writes or removes our own file in sudoers.d. sudo skips names with a dot, so the half-written file has no effect.

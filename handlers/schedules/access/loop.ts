@@ -1,0 +1,344 @@
+import { createHash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
+import type { Guest } from '../../../src/core/cluster/cluster.ts';
+import type { ScheduleContext } from '../../../src/core/commands/schedule.ts';
+import { unlessFailed } from '../../../src/core/failure.ts';
+import type { CtUser, Sighting } from '../../../src/core/node-program/nodes.ts';
+import { ACCESS_SCHEDULES } from '../../../src/core/people/access-schedules.ts';
+import { isGuestDestroyed } from '../../../src/core/store/set-aside.ts';
+import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
+import { type Attempt, attempt } from '../../cluster/reading/attempt.ts';
+import { readGuestAccounts, withoutForbiddenVms } from '../../ssh/accounts/guest-accounts.ts';
+import { readCloudInitUser, withoutOwnerKeys } from '../../ssh/accounts/owner-keys.ts';
+import { mayBeGrantedGuest } from '../../ssh/grants/granted-guest.ts';
+import { endOfPeriod, type GrantPeriod, isRecorded } from '../../ssh/grants/history.ts';
+import { type AccessMemory, accessMemorySchema, type Closer, type GuestCheck } from '../../ssh/grants/memories.ts';
+import { describeClosings, postClosed, problemOf, showAlerts, unreadProblem } from './alert.ts';
+import { isPauseOver, nextPause, requestClosing, whyClosingFailed } from './closing.ts';
+import { hasStartedAnew, SAME_START_MS, startOf, whyDue } from './due.ts';
+import { type Closing, judgeGuest, type Verdict } from './judge.ts';
+import { type AccessRecords, readAccessRecords, readChanges } from './records.ts';
+
+/**
+ * The loop of the three schedules that look into guests: choose, read, judge, ask, pause. Each asks only for what the
+ * judge has put under its name, since policies and budgets go by that. A sighting may cause a read, but never a change.
+ */
+
+const { ended: ENDED, afterStart: AFTER_START, nightly: NIGHTLY } = ACCESS_SCHEDULES;
+
+/** Other schedules wait meanwhile, so the guests of a whole node take several rounds. The end of a grant never waits. */
+const MAX_GUESTS = 20;
+/** A closing, or the boot of a guest, may take this long before it is worth an alert. */
+const PATIENCE_MS = toMs(5 * MINUTE);
+
+export async function closeEndedAccess(schedule: Closer, context: ScheduleContext): Promise<void> {
+  const recalled = await context.recall(accessMemorySchema, ENDED);
+  if (recalled?.since === undefined && context.clock.check?.isInDoubt()) return;
+  const memory = {
+    seenUntil: 0,
+    guests: {},
+    ...structuredClone(recalled),
+    since: recalled?.since ?? context.clock.now(),
+  };
+  await new Round(schedule, memory, await readAccessRecords(context), context).run();
+  await showAlerts(memory, context);
+  // As in the store, what is undefined is left out.
+  const after = JSON.parse(JSON.stringify(memory));
+  if (!isDeepStrictEqual(after, recalled)) await context.remember(after, ENDED);
+}
+
+interface Visit {
+  readonly guest: Guest;
+  readonly check: GuestCheck;
+  readonly cause: NonNullable<ReturnType<typeof whyDue>>;
+  readonly hasStarted: boolean;
+  readonly ends: readonly GrantPeriod[];
+}
+
+interface Read {
+  readonly users: readonly CtUser[];
+  readonly mac: string | undefined;
+  readonly cloudInitUser?: string | undefined;
+}
+
+class Round {
+  readonly #schedule: Closer;
+  readonly #memory: AccessMemory;
+  readonly #context: ScheduleContext;
+  readonly #now: number;
+  readonly #isClockInDoubt: boolean;
+  readonly #programs = new Map<string, Promise<string | undefined>>();
+  #records: AccessRecords;
+
+  constructor(schedule: Closer, memory: AccessMemory, records: AccessRecords, context: ScheduleContext) {
+    this.#schedule = schedule;
+    this.#memory = memory;
+    this.#records = records;
+    this.#context = context;
+    this.#now = context.clock.now();
+    this.#isClockInDoubt = context.clock.check?.isInDoubt() ?? false;
+  }
+
+  async run(): Promise<void> {
+    // Monitoring reports a cluster that does not answer, and the uptimes will still be there afterwards.
+    const guests = this.#hasWork() ? await unlessFailed(() => this.#context.reader.guests()) : undefined;
+    if (!guests) return;
+    await this.#followAbsent(guests);
+    const visits = await this.#choose(guests.filter(({ status }) => status === 'running'));
+    if (visits.length === 0) return;
+    const reads = await mapWithLimit(visits, ({ guest }) => attempt(() => this.#read(guest)));
+    const before = this.#records;
+    this.#records = await readAccessRecords(this.#context);
+    const sightings = await this.#context.nodes.sightings?.all();
+    await mapWithLimit([...visits.entries()], async ([index, visit]) => {
+      const { vmid } = visit.guest;
+      // Where a run began meanwhile, its keys would be compared with the wrong records.
+      const hasChanged = !isDeepStrictEqual(before.byVmid.get(vmid), this.#records.byVmid.get(vmid));
+      if (hasChanged || this.#records.isBusy(vmid, visit.ends.length > 0)) return;
+      await this.#conclude(visit, reads[index]!);
+      visit.check.verdict = this.#verdictOn(vmid, sightings?.get(vmid), visit.check);
+      this.#memory.guests[vmid] = visit.check;
+    });
+  }
+
+  #hasWork(): boolean {
+    const isOpen = ({ problem, closers, owners, triedAt }: GuestCheck) => problem || closers || (owners && !triedAt);
+    if (this.#schedule === NIGHTLY || Object.values(this.#memory.guests).some(isOpen)) return true;
+    if (this.#schedule === AFTER_START) return this.#records.firstGrantAt !== undefined;
+    return [...this.#records.byVmid.keys()].some((vmid) => this.#endsIn(vmid).length > 0);
+  }
+
+  #seenUntil(check: GuestCheck | undefined): number {
+    return check?.seenUntil ?? this.#memory.seenUntil;
+  }
+
+  /** The grants that have ended since the guest was last read, or whose record is still to be removed. */
+  #endsIn(vmid: number): readonly GrantPeriod[] {
+    if (this.#isClockInDoubt) return [];
+    const seenUntil = this.#seenUntil(this.#memory.guests[vmid]);
+    return this.#records
+      .lastPeriods(vmid)
+      .filter((period) => endOfPeriod(period) <= this.#now && (isRecorded(period) || endOfPeriod(period) > seenUntil));
+  }
+
+  /** Forgets the guests that are gone, and has the records of their ended grants removed. */
+  async #followAbsent(guests: readonly Guest[]): Promise<void> {
+    const { nodes } = this.#context;
+    const listed = new Map(guests.map((guest) => [guest.vmid, guest]));
+    const checks = this.#memory.guests;
+    const sightings = await nodes.sightings?.all();
+    const known = [...this.#records.byVmid.keys(), ...Object.keys(checks).map(Number), ...(sightings?.keys() ?? [])];
+    for (const vmid of new Set(known)) {
+      const [guest, check] = [listed.get(vmid), checks[vmid] ?? {}];
+      const ends = this.#endsIn(vmid).filter(({ grant }) => !guest || !mayBeGrantedGuest(guest, grant));
+      const records = ends.filter(isRecorded).map(({ grant }) => grant);
+      const isRemembered = !guest && (ends.length > 0 || check.start || check.owners || sightings?.has(vmid));
+      const isMine = records.length > 0 && this.#schedule !== AFTER_START;
+      if (records.length > 0 ? !isMine : !isRemembered) {
+        if (records.length === 0) delete check.absence;
+        continue;
+      }
+      if (check.absence && !isPauseOver(check.absence, this.#now) && this.#schedule !== NIGHTLY) continue;
+      checks[vmid] = { ...check, absence: nextPause(check.absence, this.#now) };
+      // Without the right to see a guest, Proxmox answers as if there were none.
+      if (!guest && !(await isGuestDestroyed(vmid, this.#context))) continue;
+      await this.#removeRecords(records);
+      if (guest) continue;
+      await nodes.sightings?.forget(vmid);
+      // What a restore brings back under this number has come back, and is no end that was missed.
+      if (this.#records.byVmid.has(vmid)) checks[vmid] = { seenUntil: this.#now, absence: checks[vmid].absence };
+      else delete checks[vmid];
+    }
+  }
+
+  async #removeRecords(grants: readonly GrantPeriod['grant'][]): Promise<void> {
+    const records = this.#records;
+    for (const grant of grants) {
+      const waits = records.isAwaited(grant) || records.queuedIn(grant.vmid).get(grant.user) === 'revoke';
+      if (!waits && !records.isBusy(grant.vmid, true)) await this.#ask(grant, false);
+    }
+  }
+
+  async #choose(running: readonly Guest[]): Promise<readonly Visit[]> {
+    const { nodes } = this.#context;
+    const sightings = await nodes.sightings?.all();
+    const open = running.flatMap(({ vmid }) => this.#memory.guests[vmid] ?? []).filter(({ problem }) => problem);
+    const since = open.reduce((earliest, { triedAt = 0 }) => Math.min(earliest, triedAt), this.#now);
+    const changedAt = open.length > 0 ? await readChanges(since, this.#context) : undefined;
+    const due: Visit[] = [];
+    for (const guest of running) {
+      const visit = await this.#visitOf(guest, sightings?.get(guest.vmid), changedAt?.(guest.vmid));
+      if (visit) due.push(visit);
+    }
+    const strangers = due.filter(({ guest }) => !this.#records.byVmid.has(guest.vmid));
+    const reachable = strangers.map(({ guest }) => guest).filter(({ node }) => nodes.has(node));
+    const allowed = new Set(await withoutForbiddenVms(reachable, nodes));
+    const forbidden = new Set(strangers.filter(({ guest }) => !allowed.has(guest)));
+    // A VM that root has not allowed is not asked about again until its next start.
+    for (const { guest, check } of forbidden) {
+      const start = { node: guest.node, at: startOf(guest, this.#now), isChecked: true };
+      const rest = { ...check, start, isUnread: undefined, pause: nextPause(check.pause, this.#now) };
+      this.#memory.guests[guest.vmid] = {
+        ...rest,
+        verdict: this.#verdictOn(guest.vmid, sightings?.get(guest.vmid), rest),
+      };
+    }
+    const isUrgent = ({ ends }: Visit) => this.#schedule === NIGHTLY || ends.some(isRecorded);
+    const inTurn = due
+      .filter((visit) => !forbidden.has(visit))
+      .sort((a, b) => (a.check.triedAt ?? 0) - (b.check.triedAt ?? 0));
+    return [...inTurn.filter(isUrgent), ...inTurn.filter((visit) => !isUrgent(visit)).slice(0, MAX_GUESTS)];
+  }
+
+  async #visitOf(
+    guest: Guest,
+    sighting: Sighting | undefined,
+    changedAt: number | undefined,
+  ): Promise<Visit | undefined> {
+    const { vmid, uptime = 0 } = guest;
+    const check = { ...this.#memory.guests[vmid] };
+    const ends = this.#endsIn(vmid).filter(({ grant }) => mayBeGrantedGuest(guest, grant));
+    if (this.#records.isBusy(vmid, ends.length > 0)) return undefined;
+    const firstGrant = { here: this.#records.byVmid.get(vmid)?.[0]?.fromMs, anywhere: this.#records.firstGrantAt };
+    const hasStarted = hasStartedAnew(guest, check, firstGrant, this.#now);
+    const unseen = ends.map(endOfPeriod).filter((end) => end > this.#seenUntil(check) || !check.start);
+    const cause = whyDue(check, {
+      schedule: this.#schedule,
+      now: this.#now,
+      uptime,
+      hasStarted,
+      changedAt: check.problem && changedAt,
+      unseenEnd: unseen.length > 0 ? Math.max(...unseen) : undefined,
+      sighting: sighting && { at: sighting.at, verdict: this.#verdictOn(vmid, sighting, check) },
+      under: check.closers?.includes(this.#schedule) ? await this.#conditionsOn(guest.node) : undefined,
+    });
+    return cause && { guest, check, cause, hasStarted, ends };
+  }
+
+  /** Each node is asked once. */
+  async #conditionsOn(node: string): Promise<string> {
+    const { nodes, isReadOnly } = this.#context;
+    if (!this.#programs.has(node))
+      this.#programs.set(
+        node,
+        unlessFailed(async () => (await nodes.hello(node)).sha256),
+      );
+    return `${isReadOnly} ${await this.#programs.get(node)}`;
+  }
+
+  async #read(guest: Guest): Promise<Read> {
+    const { nodes, reader } = this.#context;
+    const users = await withoutOwnerKeys(await readGuestAccounts(guest, nodes), guest, reader);
+    const { mac } = await reader.guestDetail(guest);
+    return { users, mac, cloudInitUser: await readCloudInitUser(guest, reader) };
+  }
+
+  #judge(vmid: number, { users, mac, cloudInitUser }: Read, check: GuestCheck, hasStarted: boolean): Verdict {
+    const { cluster, storeDoubt } = this.#context;
+    const records = this.#records;
+    return judgeGuest({
+      ...{ place: { cluster, vmid, mac }, users, cloudInitUser, hasStarted },
+      ...{ history: records.historyOf(vmid, users), queued: records.queuedIn(vmid), isAwaited: records.isAwaited },
+      ...{ now: this.#now, isClockInDoubt: this.#isClockInDoubt, storeDoubt },
+      ...{ since: this.#memory.since, seenUntil: this.#seenUntil(check), owners: check.owners ?? {} },
+    });
+  }
+
+  /** When this changes, by another sighting or by a change of the grants, the guest is read. */
+  #verdictOn(vmid: number, sighting: Sighting | undefined, check: GuestCheck): string | undefined {
+    if (!sighting) return undefined;
+    const mac = check.mac ?? this.#records.byVmid.get(vmid)?.at(-1)?.grant.identity;
+    const { closings, findings, owners } = this.#judge(vmid, { users: sighting.users, mac }, check, false);
+    if (closings.length + findings.length + Object.keys(owners).length === 0) return undefined;
+    const verdict = JSON.stringify([closings, findings.map(({ says }) => says), owners]);
+    return createHash('sha256').update(verdict).digest('hex').slice(0, 12);
+  }
+
+  /** Updates the visit's `check`. */
+  async #conclude(visit: Visit, read: Attempt<Read>): Promise<void> {
+    const { guest, check, cause } = visit;
+    const now = this.#now;
+    const hasStarted = visit.hasStarted || check.start?.isChecked === false;
+    if (cause !== 'look')
+      Object.assign(check, { pause: nextPause(cause === 'news' ? undefined : check.pause, now), hadTurn: [] });
+    check.triedAt = now;
+    check.start = { node: guest.node, at: startOf(guest, now), isChecked: !hasStarted };
+    if ('failed' in read) return this.#noteUnread(visit, read.failed, hasStarted);
+
+    const verdict = this.#judge(guest.vmid, read.value, check, hasStarted);
+    check.start.isChecked = now - check.start.at >= 2 * SAME_START_MS;
+    if (check.isUnread && check.problem?.findings.length === 0) check.problem = undefined;
+    Object.assign(check, { mac: read.value.mac, isUnread: undefined });
+    check.owners = Object.keys(verdict.owners).length > 0 ? verdict.owners : undefined;
+    if (!this.#isClockInDoubt) check.seenUntil = now;
+    await this.#readResult(guest, check, verdict);
+    const isUnderWay = await this.#takeTurn(guest, check, verdict.closings, read.value.users);
+    if (verdict.findings.length === 0) check.problem = undefined;
+    else if (!isUnderWay || !check.problem) {
+      const showAt = Math.min(check.problem?.showAt ?? Number.POSITIVE_INFINITY, isUnderWay ? now + PATIENCE_MS : now);
+      check.problem = await problemOf(
+        guest,
+        verdict.findings,
+        { showAt, whyNotClosed: check.whyNotClosed },
+        this.#context,
+      );
+    }
+  }
+
+  #noteUnread({ guest, check, ends }: Visit, why: string, hasStarted: boolean): void {
+    // A guest that never had a grant is not the bot's concern, and its node may forbid reading it.
+    const isOfConcern = this.#records.byVmid.has(guest.vmid) || check.problem !== undefined;
+    const isBooting = toMs(guest.uptime ?? 0) < PATIENCE_MS;
+    check.isUnread = isOfConcern || isBooting || undefined;
+    if (!check.isUnread && check.start) check.start.isChecked = true;
+    check.asked = undefined;
+    check.hadTurn = check.closers;
+    // A removal that a person asked for has reported its own result.
+    const hasEnd = ends.some(isRecorded);
+    if (isOfConcern && (hasStarted || hasEnd))
+      check.problem ??= unreadProblem(guest, why, { showAt: this.#now + PATIENCE_MS, hasEnd });
+  }
+
+  async #readResult(guest: Guest, check: GuestCheck, { closings }: Verdict): Promise<void> {
+    const { asked } = check;
+    check.asked = undefined;
+    check.closers = closings.length > 0 ? [...new Set(closings.map(({ by }) => by))] : undefined;
+    if (!check.closers) check.whyNotClosed = undefined;
+    if (!asked) return;
+    if (!check.closers) await postClosed(guest, asked, this.#context);
+    else check.whyNotClosed = await whyClosingFailed(asked.requests, asked.at, this.#context);
+  }
+
+  /** Asks for this schedule's closings, and resolves whether something is under way that has not failed before. */
+  async #takeTurn(guest: Guest, check: GuestCheck, closings: readonly Closing[], users: readonly CtUser[]) {
+    const { hadTurn = [], closers = [], pause } = check;
+    const isNight = this.#schedule === NIGHTLY;
+    const own = closings.filter(({ by }) => by === this.#schedule);
+    if (own.length > 0 && (isNight || !hadTurn.includes(this.#schedule))) {
+      Object.assign(check, {
+        hadTurn: [...new Set([...hadTurn, this.#schedule])],
+        under: await this.#conditionsOn(guest.node),
+      });
+      const requests: string[] = [];
+      for (const [person, ofPerson] of Map.groupBy(own, (closing) => closing.person)) {
+        const { request, refused } = await this.#ask(
+          { person, vmid: guest.vmid },
+          ofPerson.some(({ locks }) => locks),
+        );
+        if (request) requests.push(request.id);
+        else check.whyNotClosed = refused;
+      }
+      if (requests.length > 0) check.asked = { at: this.#now, requests, ...describeClosings(own, users) };
+    }
+    // Another schedule comes within the minute, unless the site has given it other times.
+    const isAwaited = closers.some((by) => by !== NIGHTLY && this.#context.runs(by) && !check.hadTurn?.includes(by));
+    const othersFollow = isAwaited && !isNight && this.#now - (pause?.first ?? 0) < PATIENCE_MS;
+    return (check.asked !== undefined || othersFollow) && check.whyNotClosed === undefined;
+  }
+
+  /** Only at night may a site's policy have people approve it. */
+  #ask(account: { readonly person: string; readonly vmid: number }, locks: boolean) {
+    return requestClosing(account, { locks, nowOrNever: this.#schedule !== NIGHTLY }, this.#context);
+  }
+}
