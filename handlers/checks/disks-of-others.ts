@@ -3,13 +3,11 @@ import type { GuestDetail } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { isReattachedBy } from '../../src/core/operations/disk/reattach.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
-import { readVolumeUse, volumeName } from '../../src/core/pve/volume-use.ts';
+import { volumeName } from '../../src/core/pve/volume-use.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { readOtherUsers } from '../guest/disk-users.ts';
 import { volumesDeletedWithGuest } from '../guest/own-disks.ts';
 import { guestsOfChanges, refusalTitleFor } from './changes/guests.ts';
-
-/** With more guests than this in reach of a disk, what only their snapshots name is not read. */
-const FEW_GUESTS = 50;
 
 /**
  * Proxmox deletes a disk with the guest whose vmid it has, or attaches it to that guest, and does not check who else uses
@@ -27,23 +25,10 @@ export const disksOfOthersCheck = defineCheck({
 
 async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promise<readonly PlanDanger[]> {
   const { everything, label } = context;
-  const [guests, templates, storages] = await Promise.all([
-    everything.guests(),
-    everything.guestTemplates(),
-    attempt(() => everything.storages(guest.node)),
-  ]);
   const disks = await disksAtStake(guest, context);
   if (!disks) return [usersUnknown(guest, 'the storages do not list them')];
   if (disks.length === 0) return [];
-  const localStorages = (answerOf(storages) ?? []).filter(({ shared }) => !shared);
-  const isLocal = disks.every((volid) => localStorages.some(({ id }) => volid.startsWith(`${id}:`)));
-  const others = [...guests, ...templates].filter(({ vmid }) => vmid !== guest.vmid);
-  // HA moves only the configuration of a guest, which then stands stopped on another node while its disks are here.
-  const inReach = others.filter(({ node, status }) => !isLocal || node === guest.node || status === 'stopped');
-  const { users, unread } = await readVolumeUse(inReach, everything, {
-    storages: disks.map((volid) => volid.replace(/:.*/, '')),
-    snapshots: inReach.length <= FEW_GUESTS,
-  });
+  const { users, unread } = await readOtherUsers(guest, disks, everything);
   const fate = context.changes.some(({ kind }) => kind === 'attach-disk') ? 'attached' : 'deleted';
   for (const volid of disks) {
     const [user] = users.get(volumeName(volid)) ?? [];

@@ -32,8 +32,8 @@ const LINES: Readonly<Record<string, RegExp>> = {
   'snapshot delete older:14d': /^Approval needed: delete the snapshots older than 14 d of \d+ guests/,
   'backup server': /^Backup Server .*: storage pbs/,
   'backup exclude 303': /^Approval needed: take VM 303 guest3 out of/,
-  'destroy 302': /^Approval needed: destroy VM 302/,
-  'destroy 302 backup:yes': /^Approval needed: destroy VM 302/,
+  'destroy 302': /^Approval needed: DESTROY VM 302/,
+  'destroy 302 backup:yes': /^Approval needed: DESTROY VM 302/,
   'backup list': /^Backups OK, \d+ guests/,
 };
 const ROUNDS = 5;
