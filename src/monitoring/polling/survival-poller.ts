@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Observation } from '../../core/alerts/news.ts';
 import { withoutTestCopies } from '../../core/backups/restore-tests/copies.ts';
-import { DAY, HOUR, MINUTE, toSeconds } from '../../core/basics/time-units.ts';
+import { HOUR, MINUTE, toSeconds } from '../../core/basics/time-units.ts';
 import type { ClusterConnection, Guest, GuestSetup } from '../../core/cluster/cluster.ts';
 import { Failed } from '../../core/failure.ts';
 import type { CheckSurvival } from '../../core/ha/survival-check.ts';
@@ -13,18 +13,14 @@ import { haDetector, nodeTables } from '../detectors/ha/index.ts';
 import { configuredReplicationJobs } from '../detectors/replication/job.ts';
 import type { KnownCluster } from './poll-schedule.ts';
 import type { PollerParts } from './poller-types.ts';
+import { noChanges, pauseBeforeCheck } from './survival-pace.ts';
 
-/** A little under five minutes, so that the jitter of the polls does not make it ten. */
-const SOON = 5 * MINUTE - 15;
 /** HA takes this long to bring its guests back to a node that has returned. */
 const SETTLES_WITHIN = 15 * MINUTE;
 /** Monitoring reads these configs several times an hour anyway. One that is older than this is read here. */
 const SETUP_LASTS = 2 * HOUR;
 
-/**
- * Decides when the guests are judged: hourly, and sooner after a change. A guest that may not come back is judged every
- * five minutes for an hour, while somebody is likely to work on it.
- */
+/** Gathers what speaks for judging the guests again, and has them judged when survival-pace.ts says so. */
 export class SurvivalPoller {
   readonly #connection: ClusterConnection;
   readonly #parts: PollerParts;
@@ -37,10 +33,7 @@ export class SurvivalPoller {
   /** HA's guests and the replication jobs, as they were last seen. */
   #services = '';
   #jobs = '';
-  #hasChanged = false;
-  #hasConfigChanged = false;
-  /** The guests that Bascule has changed since the last check. It is undefined if it has changed nothing. */
-  #changedByBot: readonly number[] | undefined;
+  #changes = noChanges();
 
   constructor(connection: ClusterConnection, parts: PollerParts, see: (answer: Observation) => Promise<void>) {
     this.#connection = connection;
@@ -56,7 +49,7 @@ export class SurvivalPoller {
         [id, target, disable].join(),
       );
       const listed = jobs.sort().join();
-      this.#hasChanged ||= listed !== this.#jobs;
+      this.#changes.hasSetUpChanged ||= listed !== this.#jobs;
       this.#jobs = listed;
     }
     if (!GUEST_CONFIG_PATH.test(answer.endpoint)) return;
@@ -64,12 +57,12 @@ export class SurvivalPoller {
     const before = this.#setups.get(vmid)?.setup;
     if (!setup || !before) return;
     // Each snapshot and backup changes the digest.
-    this.#hasConfigChanged ||= !isDeepStrictEqual({ ...before, digest: '' }, { ...setup, digest: '' });
+    this.#changes.hasConfigChanged ||= !isDeepStrictEqual({ ...before, digest: '' }, { ...setup, digest: '' });
     this.#setups.set(vmid, { at: answer.at, setup });
   }
 
   noteChangeByBot(vmids: readonly number[]): void {
-    this.#changedByBot = [...(this.#changedByBot ?? []), ...vmids];
+    this.#changes.byBot = [...(this.#changes.byBot ?? []), ...vmids];
   }
 
   async poll(known: KnownCluster, memory: DetectorMemory): Promise<void> {
@@ -84,7 +77,9 @@ export class SurvivalPoller {
     }
     const isUnsettled = this.#isUnsettled(known, memory, at);
     // Without quorum, a node knows only a frozen past.
-    if (!checkSurvival || !known.ha || known.ha.quorate === false || !this.#isDue(known, own, isUnsettled, at)) return;
+    if (!checkSurvival || !known.ha || known.ha.quorate === false) return;
+    this.#noteServices(known);
+    if (!this.#isDue(own, isUnsettled, at)) return;
 
     const weakBefore = weakGuestsIn(own);
     if (!own.check && !own.failure) await this.#see({ ...observed, status: 0, error: 'the first check has not ended' });
@@ -100,34 +95,33 @@ export class SurvivalPoller {
     return Math.abs(at - this.#unsettledAt) < SETTLES_WITHIN;
   }
 
-  #isDue(known: KnownCluster, own: OwnMemory, isUnsettled: boolean, at: number): boolean {
-    const services = (known.ha?.services ?? []).map(({ sid, node, request }) => [sid, node, request].join()).join();
-    this.#hasChanged ||= services !== this.#services;
+  #noteServices({ ha }: KnownCluster): void {
+    const services = (ha?.services ?? []).map(({ sid, node, request }) => [sid, node, request].join()).join();
+    this.#changes.hasSetUpChanged ||= services !== this.#services;
     this.#services = services;
-    const isWeak = weakGuestsIn(own).length > 0;
-    const age = Math.abs(at - (this.#checkedAt ?? Number.NEGATIVE_INFINITY));
-    if (own.failure) return age >= SOON;
-    if (isUnsettled && Math.abs(at - (own.renewedAt ?? Number.NEGATIVE_INFINITY)) >= DAY) return age >= SOON;
-    // Until a day has passed, such a check could only find that a guest was mended.
-    if (isUnsettled && !isWeak) return false;
-    if (this.#changedByBot) return true;
-    // The change may be some minutes old when it is read.
-    if (this.#hasConfigChanged && !isUnsettled) return age >= MINUTE;
-    const isUnconfirmed = Object.values(own.open).some(({ told }) => !told);
-    if (isUnconfirmed || (isWeak && at < this.#eagerUntil)) return age >= SOON;
-    return age >= (this.#hasChanged && !isUnsettled ? SOON : HOUR);
+  }
+
+  #isDue(own: OwnMemory, isUnsettled: boolean, at: number): boolean {
+    const pause = pauseBeforeCheck({
+      changes: this.#changes,
+      hasLastCheckFailed: own.failure !== undefined,
+      isUnsettled,
+      ageOfVerdicts: secondsSince(own.renewedAt, at),
+      hasWeakGuests: weakGuestsIn(own).length > 0,
+      isEager: at < this.#eagerUntil,
+      isUnconfirmed: isUnconfirmed(own),
+    });
+    return Number.isFinite(pause) && secondsSince(this.#checkedAt, at) >= pause;
   }
 
   async #check(checkSurvival: CheckSurvival, own: OwnMemory, isUnsettled: boolean, at: number) {
     const weak = weakGuestsIn(own);
-    const changed = this.#changedByBot;
+    const changed = this.#changes.byBot;
     if (changed && weak.length > 0) this.#eagerUntil = at + HOUR;
-    const isEager = at < this.#eagerUntil || Object.values(own.open).some(({ told }) => !told);
-    const rereads = new Set([...(changed ?? []), ...(isEager ? weak : [])]);
+    const rereadsWeak = at < this.#eagerUntil || isUnconfirmed(own);
+    const rereads = new Set([...(changed ?? []), ...(rereadsWeak ? weak : [])]);
     this.#checkedAt = at;
-    this.#hasChanged = false;
-    this.#hasConfigChanged = false;
-    this.#changedByBot = undefined;
+    this.#changes = noChanges();
     const judged = new Set<number>();
     try {
       const check = await checkSurvival({
@@ -163,3 +157,9 @@ export class SurvivalPoller {
 }
 
 type OwnMemory = typeof survivalDetector.initialMemory;
+
+const isUnconfirmed = ({ open }: OwnMemory): boolean => Object.values(open).some(({ told }) => !told);
+
+/** A clock that was set back counts like one that has gone on. */
+const secondsSince = (then: number | undefined, now: number): number =>
+  Math.abs(now - (then ?? Number.NEGATIVE_INFINITY));
