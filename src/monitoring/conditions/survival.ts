@@ -32,7 +32,7 @@ interface Memory {
 }
 
 /** `isFromBefore` says that the very first check found it. */
-type Told = { readonly vmid: number; readonly why: string; readonly isFromBefore: boolean };
+type Told = { readonly vmid: number; readonly reason: string; readonly isFromBefore: boolean };
 type MemoryWithAlerts = Memory & { readonly open: OpenTroubles<Told> };
 
 /** HA, its rule and a replication job are set up one after the other, so the next check has to agree. */
@@ -45,7 +45,7 @@ const FAILURE_SHOWN_AFTER = 15 * MINUTE;
 export const survivalDetector = defineCondition<Memory, Told>({
   name: 'survival',
   kinds: { bad: 'ha-may-not-start', ok: 'ha-can-start' },
-  postsAgainOn: ['why'],
+  postsAgainOn: ['reason'],
   hasNoDuration: true,
   initialMemory: {},
   readsEndpoint: (endpoint) => endpoint === SURVIVAL_ENDPOINT,
@@ -124,7 +124,7 @@ function troubleOf(verdict: SurvivalVerdict, isFirst: boolean, open: Readonly<Op
   return [
     {
       key,
-      told: { vmid: guest.vmid, why, isFromBefore },
+      told: { vmid: guest.vmid, reason: why, isFromBefore },
       after: isFirst ? 0 : CONFIRMED_AFTER,
       severity: 'warning',
       ...SURVIVAL_NEWS,

@@ -41,7 +41,7 @@ describe('the plan to put a guest under HA', () => {
   // biome-ignore format: this is a table
   const refused: readonly (readonly [string, (world: FakeWorld) => void, RegExp, RegExp, Record<string, string>?])[] = [
     ['whose first copy is under way', (world) => (world.states = world.states.map((state) => ({ ...state, lastSync: 0 }))), /103-0 to ovh3 has not finished a copy/, /^wait until 103-0/],
-    ['whose disks are only on its node', (world) => (world.jobs = []), /The guest can run only on ovh1: ovh2 has no copy of rootfs/, /replication add vmid:103 target:ovh2/],
+    ['whose disks are only on its node', (world) => (world.jobs = []), /The guest can run only on ovh1: ovh2 has no replica/, /replication add vmid:103 target:ovh2/],
     ['whose copy is old, since its replication is disabled', disableJobs, /The guest can run only on ovh1: replication 103-0 to ovh3 is disabled/, SAVE_CHANGES_FIRST],
     ['with a folder of its node', (world) => (world.guests[0] = { ...world.guests[0]!, volumes: [{ key: 'mp0', volid: '/mnt/nas', replicate: true }] }), /mp0 is \/mnt\/nas of ovh1/, /shared=1/],
     ['that is there already', (world) => (world.services = [started('ct:103', 'ovh1')]), /The guest is under HA already/, /ha set vmid:103/],

@@ -23,7 +23,7 @@ describe('ha list', () => {
     const world = withHa(({ services }) => services.push(started('ct:117', 'ovh2')));
     const card = await list(world);
     expect(card.table?.rows.map(([guest]) => guest)).toEqual(['117 wiki', '103 robotoff']);
-    expect(card.table?.rows[0]?.[1]).toBe('would not start: ovh1 has no copy of rootfs');
+    expect(card.table?.rows[0]?.[1]).toBe('would not start: ovh1 has no replica');
     expect(card.lines).toEqual(['Next: /pve replication add vmid:117 target:ovh1']);
   });
 

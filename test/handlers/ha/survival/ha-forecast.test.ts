@@ -8,7 +8,7 @@ test('a guest that could land without its disks is not protected', async () => {
   const world = withHa(({ homes }) => homes!.splice(0));
   const card = await list(world);
   expect(card.title).toBe('HA: 1 of 1 guest NOT protected: cluster off');
-  expect(card.table?.rows[0]?.[1]).toBe('may not start: ovh2 has no copy of rootfs');
+  expect(card.table?.rows[0]?.[1]).toBe('may not start: ovh2 has no replica');
   expect(card.table?.rows[0]?.at(-1)).toBe('any node');
   expect(card.lines).toEqual(['Next: /pve ha set vmid:103 nodes:ovh1,ovh3 strict:yes']);
 });

@@ -30,7 +30,7 @@ async function verdicts(world: World) {
 
 test('after a power cut, the guest that was said to start runs, and the other does not', async () => {
   const world = await openSite();
-  await world.oscar.reads(MONITORING_STARTED, 'HA may NOT START 104 mongodb', 'ovh4 has no copy of rootfs');
+  await world.oscar.reads(MONITORING_STARTED, 'HA may NOT START 104 mongodb', 'ovh4 has no replica');
   const said = await verdicts(world);
   expect(said).toMatchObject({ 103: 'good', 104: 'bad' });
 
@@ -72,7 +72,7 @@ test('guests that come under HA later share one message, which mentions nobody',
 
 test('the first card gives each weak guest its reason, and once accepted, status names each guest once', async () => {
   const world = await openSite({}, (spec) => void spec.ha?.push({ sid: 'ct:101', state: 'started' }));
-  await world.oscar.reads(MONITORING_STARTED, '104 mongodb: ovh4 has no copy of rootfs');
+  await world.oscar.reads(MONITORING_STARTED, '104 mongodb: ovh4 has no replica');
   const [alert] = await alerts(world);
   await world.alice.says(`alert silence id:${alert?.id} reason:known`);
   await world.alice.runsIt('Run it');
