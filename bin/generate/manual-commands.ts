@@ -11,7 +11,28 @@ type Entry = readonly [Command] | readonly [ct: Command, vm: Command];
 export function commandsPage(): string {
   const counterparts = new Set(commands.map(counterpartForVms));
   const entries = commands.filter((command) => !counterparts.has(command)).map(entryOf);
-  return [listOfLinks(entries), ...entries.map(entrySection)].join('\n\n');
+  const common = commonOptions(entries);
+  const sections = entries.map((entry) => entrySection(entry, common));
+  return [listOfLinks(entries), commonOptionsSection(common), ...sections].join('\n\n');
+}
+
+/** An option that means the same in this many entries is explained once. */
+const COMMON_FROM = 3;
+
+/** By the name of an option, its explanation. */
+type CommonOptions = ReadonlyMap<string, string>;
+
+function commonOptions(entries: readonly Entry[]): CommonOptions {
+  const rows = entries.flatMap(optionRows);
+  const alike = [...Map.groupBy(rows, ({ name, says }) => `${name} ${says}`).values()];
+  // Where a name has several frequent meanings, the most frequent comes last, and stays.
+  const frequent = alike.filter((same) => same.length >= COMMON_FROM).sort((a, b) => a.length - b.length);
+  return new Map(frequent.flat().map(({ name, says }) => [name, says]));
+}
+
+function commonOptionsSection(common: CommonOptions): string {
+  const rows = [...common].sort(([a], [b]) => a.localeCompare(b, 'en')).map(([name, says]) => [`\`${name}:\``, says]);
+  return `## Common options\n\nThe commands below only name these.\n\n${markdownTable(['Option', 'What it is'], rows)}`;
 }
 
 /** One line for each first word that several commands share, such as `backup`, and a last one for all others. */
@@ -70,26 +91,33 @@ export function goalsTable(): string {
   return markdownTable(['You want to', 'Type', 'Needs `init`'], sorted);
 }
 
-function entrySection(entry: Entry): string {
+function entrySection(entry: Entry, common: CommonOptions): string {
   const [first, second] = entry;
   const examples = [...first.examples, ...(second?.examples.slice(0, 1) ?? [])];
   const parts = [`## ${titleOf(entry)}`, introduction(entry), `\`\`\`\n${examples.join('\n')}\n\`\`\``];
-  const names = new Set(entry.flatMap(({ options }) => Object.keys(options)));
-  const rows = [...names].map((name) => optionRow(entry, name));
+  const { shared = [], own = [] } = Object.groupBy(optionRows(entry), ({ name, says }) =>
+    common.get(name) === says ? 'shared' : 'own',
+  );
+  const named = shared.map(({ name, needed }) => `\`${name}:\`${needed && ` (${needed.replace('yes', 'needed')})`}`);
+  if (named.length > 0) parts.push(`Takes ${named.join(', ')}.`);
+  const rows = own.map(({ name, needed, says }) => [`\`${name}:\``, needed, says]);
   if (rows.length > 0) parts.push(markdownTable(['Option', 'Needed', 'What it is'], rows));
   const spellings = entry.flatMap(otherSpellings).map((text) => `\`${text}\``);
   if (spellings.length > 0) parts.push(`Also understood: ${spellings.join(', ')}.`);
   return parts.join('\n\n');
 }
 
-function optionRow(entry: Entry, name: string): readonly string[] {
-  const cell = (textOf: (option: CommandOption) => string) =>
-    describe(entry, ({ options }) => options[name] && textOf(options[name]));
-  return [
-    `\`${name}:\``,
-    cell(({ schema }) => (schema.safeParse(undefined).success ? '' : 'yes')),
-    cell(({ summary, choices }) => (choices ? `${summary} (${choices.join(', ')})` : summary)),
-  ];
+function optionRows(entry: Entry) {
+  const names = new Set(entry.flatMap(({ options }) => Object.keys(options)));
+  return [...names].map((name) => {
+    const cell = (textOf: (option: CommandOption) => string) =>
+      describe(entry, ({ options }) => options[name] && textOf(options[name]));
+    return {
+      name,
+      needed: cell(({ schema }) => (schema.safeParse(undefined).success ? '' : 'yes')),
+      says: cell(({ summary, choices }) => (choices ? `${summary} (${choices.join(', ')})` : summary)),
+    };
+  });
 }
 
 /** A command also answers to its name in earlier releases, and to what people type on a node. */
