@@ -10,7 +10,10 @@ import { shownCommandName } from '../../../src/core/commands/command.ts';
  * where the place is known, `${root}ct list` (src/messages/command-prefix.ts). Summaries are shown by the platforms as they are.
  */
 const top = join(import.meta.dirname, '../../..');
-const names = commands.map(({ name }) => name).filter((name) => name.includes(' ') || name === 'whoami');
+/** `backup server` is mostly the machine. */
+const names = commands
+  .map(({ name }) => name)
+  .filter((name) => (name.includes(' ') && name !== 'backup server') || name === 'whoami');
 /** Not behind a root, and more than the name alone, which is no text but a command's id. `bascule node update` is for a terminal. */
 const bare = new RegExp(
   `(?<!root\\}|bascule |(?:Of|PrefixAt)\\([^)]*\\)\\}|[\\w.-])(?!(?<=')[a-z ]+')(?:${names.join('|')})(?![\\w-])`,
@@ -18,7 +21,7 @@ const bare = new RegExp(
 /** Not for people in a chat, typed for them behind `/pve`, or the same words with another meaning. */
 const OTHERWISE = new RegExp(
   String.raw`^(\/?\*|\/\/|import |summary: |name: |const text =)|\btext: |\bsend: |cluster status'|final replication run|` +
-    'backup list irc|backup jobs and backups|(the|change) backup jobs|pvenode task list|not a file restore',
+    'backup list irc|backup jobs and backups|(the|its|change) backup jobs|copy of a backup test|pvenode task list|not a file restore',
 );
 const NO_CHAT = new Set([
   // `help` puts the root before the commands of these two tables.
