@@ -20,7 +20,7 @@ import { nameStorages } from '../backup/inventory/silent-storages.ts';
 import { backupJobStorage } from '../backup/inventory/storages.ts';
 import { tokenCannotSeeBackups } from '../backup/inventory/token-rights.ts';
 import { endOfNight, SHORTEST_TEST_MS } from '../backup/restore-test/deadline.ts';
-import { guestsToTest } from '../backup/restore-test/turns.ts';
+import { earliestBegin, guestsToTest } from '../backup/restore-test/turns.ts';
 
 export const backupTests = defineSchedule({
   name: TEST_SCHEDULE,
@@ -89,14 +89,15 @@ async function run(context: ScheduleContext): Promise<'postponed' | undefined> {
     if (refusal?.kind === 'lasting' || (refusal?.kind === 'passing' && isForTonight)) refusals.set(guest.vmid, refusal);
   }
 
-  const queue = due.filter(({ isForTonight }) => isForTonight).map(({ guest }) => guest);
+  const tonight = due.filter(({ isForTonight }) => isForTonight).map(({ guest }) => guest);
+  const queue = tonight.filter(({ vmid }) => now >= earliestBegin(records.get(vmid), night));
   let isUnfinished = false;
   if (open[0]) for (const guest of queue) refusals.note(guest, 'passing', `Request ${open[0].id} is still open`, now);
   else if (await context.hasBudget()) isUnfinished = await beginNextTest(queue, refusals, night, context);
   await context.remember({ since, refusals: [...refusals.values()] });
   // A server that sleeps may still wake before the night ends.
   const awaitsServer = guestsToTest(asleep, records, scene).some(({ isForTonight }) => isForTonight);
-  return isUnfinished || awaitsServer ? 'postponed' : undefined;
+  return isUnfinished || awaitsServer || queue.length < tonight.length ? 'postponed' : undefined;
 }
 
 /** A test that waits for a node that is away, to remove its copy, holds up no other. */

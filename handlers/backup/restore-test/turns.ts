@@ -1,5 +1,5 @@
 import type { TestRecord } from '../../../src/core/backups/restore-tests/records.ts';
-import { DAY, toMs } from '../../../src/core/basics/time-units.ts';
+import { DAY, MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
 
 /** Decides whose backup is tested in a night, so that each guest has its turn within 31 days. Times are epoch milliseconds. */
 
@@ -58,4 +58,20 @@ export function guestsToTest<G extends { readonly vmid: number }>(
     ...urgent.map((guest) => ({ guest, isForTonight: true })),
     ...rested.map((guest) => ({ guest, isForTonight: hasShareLeft || isLate(guest) })),
   ];
+}
+
+/** A job begins five minutes after the test that it has cut off, and needs time to show as running. */
+const AFTER_JOB_MS = toMs(10 * MINUTE);
+
+/**
+ * Says from when in this night a guest's test may begin. An hourly job leaves the night's first test only minutes, and one
+ * that begins after it most of an hour. So a test that a job has cut off is not begun at the same time again.
+ */
+export function earliestBegin(record: TestRecord | undefined, night: { beganAt: number; endsAt: number }): number {
+  const { at = 0, cutOff } = record?.unfinished ?? {};
+  if (cutOff !== 'first' || at >= night.beganAt) return night.beganAt;
+  const sameTimeTonight = at + Math.ceil((night.beganAt - at) / toMs(DAY)) * toMs(DAY);
+  const afterJob = sameTimeTonight + AFTER_JOB_MS;
+  const isWorthWaiting = night.endsAt - afterJob > sameTimeTonight - night.beganAt;
+  return isWorthWaiting ? afterJob : night.beganAt;
 }

@@ -15,7 +15,7 @@ import type { RunUndo } from './undo.ts';
 /** After this time a test stops waiting for the node of its copy, and its card gives the lines for root. */
 const LONGEST_WAIT_MS = toMs(7 * DAY);
 
-const WAS_INTERRUPTED = 'The test was interrupted, which says nothing about the backup';
+const NO_VERDICT = 'That says nothing about the backup. Test it again.';
 
 /** The copy cannot be removed yet. The run stays in its undo, and the runner takes it up again later. */
 export class RemovalPutOff extends Error {}
@@ -60,13 +60,13 @@ export class TestCopy {
 
   /**
    * Before the undo stops the copy, this writes to the failed step whether something else got in the test's way, or the
-   * copy has stopped by itself. Resolves a line about that.
+   * copy has stopped by itself. Resolves the note of the run, with a line about that.
    */
-  async explainFailure(): Promise<string | undefined> {
+  async explainFailure(note: string): Promise<string> {
     const row = this.#journal.stepRows.find(({ state }) => state === 'failed' || state === 'in-doubt');
-    if (!row || row.result === ARCHIVE_DAMAGED || row.name === 'destroy') return undefined;
-    if (row.name === 'stop' && row.sent > 0) return undefined;
-    if (row.state === 'in-doubt') return WAS_INTERRUPTED;
+    const isOfCleanUp = row?.name === 'destroy' || (row?.name === 'stop' && row.sent > 0);
+    if (!row || isOfCleanUp || row.result === ARCHIVE_DAMAGED) return note;
+    if (row.state === 'in-doubt' || row.result === INTERRUPTED) return `${note}\n${NO_VERDICT}`;
     const disturbance = await this.#journal.probe({ kind: 'guest-undisturbed', ...this.#place });
     const copy = await this.#find();
     // A job that backs the copy up locks it, and may stop it.
@@ -74,11 +74,11 @@ export class TestCopy {
     const interruption = disturbance.state === 'done' ? byJob : disturbance.evidence;
     if (interruption !== undefined) {
       await this.#journal.write({ ...row, result: INTERRUPTED }, 'noted');
-      return `${WAS_INTERRUPTED}: ${interruption}`;
+      return `The test was interrupted: ${interruption}\n${note}\n${NO_VERDICT}`;
     }
-    if (!this.#journal.isDone('start') || copy?.status !== 'stopped') return undefined;
+    if (!this.#journal.isDone('start') || copy?.status !== 'stopped') return note;
     await this.#journal.write({ ...row, result: COPY_STOPPED }, 'noted');
-    return 'The copy has stopped by itself';
+    return `The copy has stopped by itself\n${note}`;
   }
 
   /** Resolves lines about what is still there. Throws RemovalPutOff while it is worth another try. */

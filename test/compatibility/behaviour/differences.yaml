@@ -16,3 +16,10 @@
   what: asks much more
   reason: Only the configs of guests under HA or replication are read more often. That touches no storage and holds no worker.
   changelog: is posted within 15 minutes
+
+- part: commands
+  releases: 0.14.0
+  id: '*: backup test *'
+  what: ['drops POST /nodes/*/lxc description=*', 'adds POST /nodes/*/lxc description=*link_down=1*', 'adds undo SSH * guest.unlock lock=create *']
+  reason: The copy is as disconnected as before. Its notes mark it as a test's, and the unlock is only for a restore that was killed.
+  changelog: A backup test blames only the backup

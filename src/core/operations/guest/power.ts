@@ -123,7 +123,7 @@ const POWER_TASKS = {
 } as const;
 
 const MAY_BE_CONNECTED =
-  'The VM ran all the same, perhaps on the network: Proxmox disconnects it only late in that task. That says nothing about its backup.';
+  'The VM ran all the same, perhaps on the network: Proxmox disconnects it only late in that task.';
 
 export const POWER_GUEST = {
   steps: { startStep, stopStep, shutdownStep },

@@ -241,3 +241,13 @@ test('an older backup that fails its test does not mark the newer ones', async (
   expect(await recordOf(world)).toMatchObject({ olderFailures: [{ backupAt: old.ctime }] });
   expect([(await recordOf(world))?.failure, await openAlerts(world)]).toEqual([undefined, []]);
 });
+
+test('a stored test that has ended in doubt has its copy removed at the next start', async () => {
+  const world = await openSite([container(100, 'wiki')]);
+  world.simulator.onTask({ type: 'vzdestroy', times: 2 }, { fail: 'storage is busy' });
+  const { id } = await runs(world, 'backup test 100');
+  await world.store.changeRequestState(id, ['failed'], 'in-doubt', {}, []);
+  await world.restart();
+  await world.slack.waitFor(async () => (await world.request()).state === 'failed', 'the end of its undo');
+  expect(vmidsOf(world)).toEqual([100]);
+});

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { guestsToTest } from '../../../../handlers/backup/restore-test/turns.ts';
+import { earliestBegin, guestsToTest } from '../../../../handlers/backup/restore-test/turns.ts';
 import type { TestRecord } from '../../../../src/core/backups/restore-tests/records.ts';
 
 const DAY = 86_400_000;
@@ -45,4 +45,16 @@ test.each([1, 28, 29, 57, 90])('with three tests a night, none of %i guests wait
       if (next) records.set(next.guest.vmid, { ...next.guest, name: '', mac: '', testedAt: now });
     }
   }
+});
+
+// biome-ignore format: this is a table
+test.each([
+  ['an hourly job has cut off after 15 minutes begins after that job', 15, 'first', 25],
+  ['a late job has cut off begins with the night, since less time is left after it', 75, 'first', 0],
+  ['the end of the night has cut off begins with the night', 140, 'first', 0],
+  ['another test has left too little time begins with the night', 15, 'later', 0],
+] as const)('a test that %s', (_, minutes, cutOff, begins) => {
+  const unfinished = { at: NOW - 21 * DAY + minutes * 60_000, why: '', cutOff };
+  const night = { beganAt: NOW, endsAt: NOW + 140 * 60_000 };
+  expect(earliestBegin({ vmid: 100, name: '', mac: '', unfinished }, night)).toBe(NOW + begins * 60_000);
 });

@@ -62,6 +62,15 @@ describe('a vm create that fails', () => {
     expect(world.oscar.sees().join()).not.toContain('u{A}');
   });
 
+  test('by a killed clone keeps the disk that an earlier guest has left under its number', async () => {
+    const world = await openWithVmSources({ ssh: true });
+    const old = { ...volumesOf(world, 200)[0]!, volid: 'local-zfs:vm-202-disk-9', vmid: 202, node: 'ovh4' };
+    world.simulator.world.volumes.push(old);
+    world.simulator.onTask({ type: 'qmclone' }, { kill: true, stage: 'copying' });
+    expect((await create(world, 'vm create builder image:docker vmid:202')).state).toBe('failed');
+    expect(volumesOf(world, 202)).toContain(old);
+  });
+
   test('by a killed clone says what to type where the bot has no SSH access', async () => {
     const world = await openWithVmSources();
     world.simulator.onTask({ type: 'qmclone' }, { kill: true, stage: 'copying' });
