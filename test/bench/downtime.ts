@@ -13,7 +13,7 @@ const APPROVAL_SECONDS = 5 * 60;
 function guestOn(node: string, index: number): GuestSpec {
   const guest = { vmid: 101 + index, name: `guest${index}`, node, storage: 'local-zfs' };
   if (index % 2 === 1) return { ...guest, kind: 'qemu' };
-  const net0 = `name=eth0,bridge=vmbr0,hwaddr=BC:24:11:00:00:0${index},gw=192.168.1.1,ip=192.168.1.5${index}/24`;
+  const net0 = `name=eth0,bridge=vmbr0,hwaddr=BC:24:11:00:00:${String(index).padStart(2, '0')},gw=192.168.1.1,ip=192.168.1.${50 + index}/24`;
   return { ...guest, config: { net0 } };
 }
 
@@ -56,4 +56,33 @@ async function recoveryRows(): Promise<Row[]> {
   return [rowOf(what, last - approvedAt, secondsOf(starts), GOALS.downtimeSeconds.sixthGuest)];
 }
 
-process.stdout.write(`${JSON.stringify([await overwriteRow(), ...(await recoveryRows())])}\n`);
+/** Some 35 GiB at 1 Gbit/s. */
+const UNPACKING_SECONDS = 5 * 60;
+const RESTORES_AT_ONCE = 4;
+
+async function timeRestores(count: number) {
+  const guests = Array.from({ length: count }, (_, index) => ({ ...guestOn('pve2', index), disk: 2 }));
+  const site = await openTimedSite({ ...siteWith(guests), backupJobs: [] }, { unpacking: UNPACKING_SECONDS });
+  for (const { vmid } of guests) site.simulator.backups.add(vmid, { storage: 'backups' });
+  await site.simulator.unplug('pve2');
+  await site.time.pass(120);
+  const askedAt = site.time.now();
+  const approvedAt = await site.carryOut('recover pve2 seen:"its power light is off"', 0);
+  await site.close();
+  const restores = site.tasks.filter(({ type }) => /^(vz|qm)restore$/.test(type));
+  if (restores.length !== count) throw new Error(`${restores.length} of ${count} guests were restored`);
+  const last = Math.max(...site.tasks.filter(({ type }) => /^(vz|qm)start$/.test(type)).map(({ to }) => to));
+  const baseline = secondsOf(restores) / RESTORES_AT_ONCE;
+  const what = `recover of ${count} guests from backups, from the approval to the last start, against their restores`;
+  const run = rowOf(what, last - approvedAt, baseline, baseline * GOALS.recoveryToRestoresRatio);
+  return { run, planMs: approvedAt - askedAt };
+}
+
+async function restoreRows(): Promise<Row[]> {
+  const [few, many] = [await timeRestores(8), await timeRestores(80)];
+  const what = 'plan of recover for 80 guests from backups, against 8';
+  return [few.run, many.run, rowOf(what, many.planMs, few.planMs / 1000, (10 * few.planMs) / 1000)];
+}
+
+const rows = [await overwriteRow(), ...(await recoveryRows()), ...(await restoreRows())];
+process.stdout.write(`${JSON.stringify(rows)}\n`);

@@ -19,6 +19,8 @@ export const GOALS = {
   tenfoldRecoveryRatio: 3,
   /** Guests are down for so many simulated seconds: in an overwrite, and in a recovery from its approval on. */
   downtimeSeconds: { overwrite: 125, sixthGuest: 30 },
+  /** A recovery from backups takes at most so many times as long as its restores, four at a time. */
+  recoveryToRestoresRatio: 1.1,
   /** The card of one of the five jobs waits for so many calls of the node program, one after the other. */
   callsInARow: 2,
   /** One of the five jobs starts `qm`, `pct` and `pvesh` so many times together. Each start loads all of Proxmox. */

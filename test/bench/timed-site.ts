@@ -52,7 +52,7 @@ function delayCalls(time: SimulatedTime): void {
 }
 
 /** Returns the list to which each task is added when it ends. */
-function delayTasks({ tasks }: Simulator, time: SimulatedTime): readonly TimedTask[] {
+function delayTasks({ tasks }: Simulator, time: SimulatedTime, stages: typeof STAGE_SECONDS): readonly TimedTask[] {
   const ended: TimedTask[] = [];
   const start = tasks.start.bind(tasks);
   tasks.start = (spec, work, onEnd) =>
@@ -61,7 +61,7 @@ function delayTasks({ tasks }: Simulator, time: SimulatedTime): readonly TimedTa
       async (run) => {
         const from = time.now();
         const pass: typeof run.pass = async (_, stage) => {
-          await run.wait((STAGE_SECONDS[stage ?? ''] ?? SECONDS.otherStage) * 1000);
+          await run.wait((stages[stage ?? ''] ?? SECONDS.otherStage) * 1000);
           await run.pass(0, stage);
         };
         await work({ ...run, pass });
@@ -106,7 +106,7 @@ function keepCards(cards: Card[], onStart: (listener: ChatListener) => void): Ch
   };
 }
 
-export async function openTimedSite(world: WorldSpec) {
+export async function openTimedSite(world: WorldSpec, stages: typeof STAGE_SECONDS = {}) {
   const time = new SimulatedTime();
   // Limits for the network run on the system's clock, and the network is simulated here.
   Object.assign(systemClock, { wait: time.wait });
@@ -115,7 +115,7 @@ export async function openTimedSite(world: WorldSpec) {
   const ssh = { programSha256: nodeProgramSha256() };
   const simulator = await startSimulator({ pve: '9.2', speed: 1, clock: time, world, ssh });
   for (const ugid of ['bascule@pve', 'bascule@pve!operate']) simulator.grant(ugid, '/vms', 'PVEVMAdmin');
-  const tasks = delayTasks(simulator, time);
+  const tasks = delayTasks(simulator, time, { ...STAGE_SECONDS, ...stages });
   simulator.backups.addRunOfEachJob(lastNightOf(simulator.world));
   await time.pass(15 * 60);
 

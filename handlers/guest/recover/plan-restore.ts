@@ -23,7 +23,6 @@ import type { SetAside } from '../../../src/core/store/set-aside.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { formatAge, formatDayNear, formatIsoDateTime } from '../../../src/core/text/format.ts';
 import { asBystander } from '../../../src/core/waiting/bystanders.ts';
-import { within } from '../../../src/core/waiting/within.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 import { disksOnStorages, restoredDiskSetting } from '../restore/copy-parameters.ts';
@@ -55,8 +54,8 @@ export interface ChosenRestore extends RestoreSource {
 /** The label of the fact that gives the time and age of the backup. */
 export const BACKUP_AGE = 'Backup';
 
-/** Replicas could start at once, so their card waits only this long for the backups of the other guests. */
-const BACKUPS_WAIT_MS = 20_000;
+/** Replicas could start at once. So their plan waits for a backup storage no longer than for the failed node. */
+const STORAGE_WAIT_MS = 10_000;
 
 /** A backup can be newer only than a replica that has not been updated for a while. */
 const STALE_REPLICA = HOUR;
@@ -87,14 +86,13 @@ export async function chooseRestore(
   if (context.isDenied?.(`${noun}.restore`, guest))
     throwRefusal('forbidden', { why: 'You may not restore it', next: 'ask somebody who may' });
   const ofReplicas = (await joint?.afterOthers<Claim>()) ?? [];
-  const reading = readAllAbout(guest, wanted, candidates, context);
-  const found = await (ofReplicas.length > 0 ? within(BACKUPS_WAIT_MS, reading) : reading);
-  if (!found)
-    return throwRefusal('unavailable', {
-      why: 'Its backups could not be read in time',
-      next: 'ask again once the other guests run',
-    });
-  const { source, places, lacks } = found;
+  const waitMs = ofReplicas.length > 0 ? STORAGE_WAIT_MS : undefined;
+  const source = await readRestoreSource(guest, { from: wanted.from, waitMs }, candidates, context);
+  const lacks = findLacks(source);
+  assertWholeOrNamed(guest, lacks, context);
+  if (!isOwnBackup(source.backup) && joint)
+    throwRefusal('conflict', { why: 'Its backup may be that of another guest', next: adviceToName(guest) });
+  const places = await readPossiblePlaces(guest, source, context);
   let risks: readonly PlanDanger[] = [];
   const choose = async (ofRestores: readonly Claim[]): Promise<Claim> => {
     const earlier = [...ofReplicas, ...ofRestores];
@@ -110,15 +108,6 @@ export async function chooseRestore(
   assertWholeOrNamed(guest, lacking, context);
   const facts = await newerBackupFacts(source.backup, place.node, wanted.from, context);
   return { ...source, place, lacks: lacking, drives: mayEmpty ? missing : [], risks, facts };
-}
-
-async function readAllAbout(guest: Guest, wanted: RecoveryRequest, candidates: readonly string[], context: Context) {
-  const source = await readRestoreSource(guest, wanted, candidates, context);
-  const lacks = findLacks(source);
-  assertWholeOrNamed(guest, lacks, context);
-  if (!isOwnBackup(source.backup) && context.joint)
-    throwRefusal('conflict', { why: 'Its backup may be that of another guest', next: adviceToName(guest) });
-  return { source, lacks, places: await readPossiblePlaces(guest, source, context) };
 }
 
 const adviceToName = ({ type, vmid }: Guest) =>

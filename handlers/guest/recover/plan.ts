@@ -47,8 +47,8 @@ export async function planRecovery(
   return refusingAs(what, async () => {
     const quorum = await requireQuorum(membership, guest.node, context);
     const silence = awaitLater(requireNodeUnreachable(guest, context));
-    // After the approval, the rehearsal's pings overlap the ten seconds of silence. A sign of life outweighs any refusal.
-    if (!context.previous) await silence;
+    // Reading and rehearsing overlap the ten seconds of silence. A sign of life outweighs any refusal.
+    if (nodes.some(({ name, online }) => name === guest.node && online)) await silence;
     const plan = await planFromBestSource(guest, wanted, nodes, context).finally(() => silence);
     return { ...plan, refusal: what, guards: [quorum, await silence, ...(plan.guards ?? [])] };
   });

@@ -203,7 +203,7 @@ function describeNoCopy(guest: Guest, possible: readonly GuestReplica[], context
     return {
       refusal,
       hasOtherWay: true,
-      newerData: 'Its copy by zfs send may be newer. The recovery plan says how to start that.',
+      newerData: 'Its copy by zfs send may be newer. It can be started only by hand.',
     };
   }
   const lacks = possible.map(({ node, missing }) => `${node} lacks ${missing.join(', ')}`);

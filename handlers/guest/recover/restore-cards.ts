@@ -50,7 +50,7 @@ export function previewOfSeveral(plans: readonly Recovery[]): Pick<PlanPreview, 
 
 export const restoreDetails = ({ intent: { from } }: Recovery): readonly string[] => [
   `Nothing is deleted: ${from} keeps the old configuration and disks, and no longer starts the guest.`,
-  'A restored guest keeps its number, name, network, pool and backup jobs. Its other settings and its firewall rules are those of the backup, which holds no snapshots.',
+  'A restored guest keeps its number, name, network and pool, and is backed up as before. Its other settings and its firewall rules are those of the backup, which holds no snapshots.',
   `Wait instead if ${from} can be back about as soon, or for a database or mail server, whose two histories cannot be merged.`,
 ];
 

@@ -11,6 +11,7 @@ import { whyArchitectureDiffers } from '../../../src/core/pve/processors.ts';
 import { isAttachedDisk, isCdOrCloudInit, isIsoImage, isUnusedDisk } from '../../../src/core/pve/volumes.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { askOnce, asOptional } from '../../../src/core/waiting/bystanders.ts';
+import { within } from '../../../src/core/waiting/within.ts';
 import { withoutOtherClusters } from '../../backup/inventory/owners.ts';
 import { assertBackupIsOfGuest, readArchivedGuest } from '../restore/archive.ts';
 import type { BaseRestoreIntent } from '../restore/intent.ts';
@@ -42,10 +43,16 @@ type Context = PlanContext<Partial<Pick<BaseRestoreIntent, 'backup'>>>;
 
 export async function readRestoreSource(
   guest: Guest,
-  wanted: { readonly from?: string | undefined },
+  wanted: { readonly from: string | undefined; readonly waitMs: number | undefined },
   candidates: readonly string[],
   context: Context,
 ): Promise<RestoreSource> {
+  const inTime = async <T>(read: Promise<T>): Promise<T> =>
+    (await (wanted.waitMs === undefined ? read : within(wanted.waitMs, read))) ??
+    throwRefusal('unavailable', {
+      why: 'Its backups could not be read in time',
+      next: 'ask again once the other guests run',
+    });
   const all = await context.everything.nodes();
   const fitting = candidates.filter((node) => !whyArchitectureDiffers(all, guest.node, node));
   const offers = await askEach(fitting.length > 0 ? fitting : candidates, async (node) => {
@@ -54,14 +61,14 @@ export async function readRestoreSource(
     return {
       node,
       lost,
-      backup: await pickBackup(guest, node, wanted.from, context as PlanContext<BaseRestoreIntent>),
+      backup: await inTime(pickBackup(guest, node, wanted.from, context as PlanContext<BaseRestoreIntent>)),
     };
   });
   // Backups on a local storage are known only to their node.
   const rank = ({ backup }: (typeof offers)[number]) => (isIntactBackup(backup) ? backup.at : backup.at - 2 ** 32);
   const { node, lost, backup } = offers.reduce((best, offer) => (rank(offer) > rank(best) ? offer : best));
   const others = offers.filter((offer) => offer.node !== node && offer.backup.volid === backup.volid);
-  const archived = await readArchivedGuest(guest, backup, node, context);
+  const archived = await inTime(readArchivedGuest(guest, backup, node, context));
   assertBackupIsOfGuest({ ...guest, ...marksOf(guest, lost) }, undefined, archived, backup);
   const listed = withoutOtherClusters((await context.reader.backups({ vmid: guest.vmid, node })).found);
   const older = listed.find((one) => one.at < backup.at && isBackupOfType(guest.type, one) && isIntactBackup(one));

@@ -110,7 +110,7 @@ function planMembers(members: readonly MemberRequest[], context: PlanContext, ch
     }
     const previous = earlier.find(({ target }) => target.vmid === guest.vmid);
     // Its turn comes last, and has its own checks. Until then, no backup storage holds up the others or voids their approval.
-    if (previous && isFromBackup(previous)) {
+    if (previous && isFromBackup(previous) && !(await isOnline(previous.target.node, context))) {
       release();
       return { guest, plan: previous };
     }
@@ -138,6 +138,9 @@ function planMembers(members: readonly MemberRequest[], context: PlanContext, ch
 }
 
 const isFromBackup = ({ recovery }: Pick<Plan, 'recovery'>): boolean => recovery?.source === 'backup';
+
+const isOnline = async (node: string | undefined, { everything }: PlanContext): Promise<boolean> =>
+  (await everything.nodes()).some(({ name, online }) => name === node && online);
 
 /** A recovery restores guests after all others: by start order, and the small ones first. */
 function compareRestores(a: Plan, b: Plan): number {

@@ -196,15 +196,22 @@ export class RecoveryTurns {
     if (!this.#journal.hasBegun(takeOverOf(member)) && !this.isGivenUp(member)) {
       const danger = await this.#node.whyMayBeOn(this.off, this.#node.unattendedSeconds === undefined);
       if (danger) this.#ending ??= this.#noFurtherGuest(danger);
-      if (this.#ending ?? this.#halt) return;
+      if (this.#ending ?? this.#halt) return this.#followBegunSteps(member);
     }
     this.#noteEnd(member, await this.#perform(member, restoreOf(member) + 1));
+  }
+
+  /** A step that an earlier process has left open must end before its guest can be given back. */
+  async #followBegunSteps(member: MemberPlan): Promise<void> {
+    const open = this.#journal.stepsOf(member).findLast(([n]) => this.#journal.row(n)?.state === 'intent');
+    if (open) this.#noteEnd(member, await this.#perform(member, open[0] + 1));
   }
 
   async #startRestored(member: MemberPlan): Promise<void> {
     const start = startOf(member);
     if (!this.#journal.hasBegun(start)) {
-      if (this.#halt || this.#journal.row(restoreOf(member))?.state !== 'done') return;
+      if (this.#journal.row(restoreOf(member))?.state !== 'done') return;
+      if (this.#halt) return this.#followBegunSteps(member);
       const endRun = await this.#perform(member, start);
       if (endRun) return this.#noteEnd(member, endRun);
       if (start === endOf(member) || this.isGivenUp(member)) return;

@@ -103,8 +103,12 @@ const askedFor = process.env['BASCULE_OUTAGES'];
 const fresh = Array.from({ length: Number(askedFor ?? storyCount(30)) }, (_, index) => SEED + index);
 /** The bot is killed between the aside and the restore, the node returns in mid-restore, and both just before a start. */
 const SAMPLE = [30, 115, 44];
+/** In these the bot is killed while the answer to a call, or a record of another guest, is open, and the node returns. */
+const LEFT_OPEN = [5, 53];
 
-for (const scenario of [...new Set([...(askedFor === undefined ? SAMPLE : []), ...fresh])].map(scenarioOf)) {
+for (const scenario of [...new Set([...(askedFor === undefined ? [...SAMPLE, ...LEFT_OPEN] : []), ...fresh])].map(
+  scenarioOf,
+)) {
   const { seed, upset, moment } = scenario;
   test(`nothing runs twice or is lost, with seed ${seed}: ${upset} at ${moment}`, async () => {
     const world = await DeadNodeWorld.open(scenario);
@@ -124,7 +128,9 @@ for (const scenario of [...new Set([...(askedFor === undefined ? SAMPLE : []), .
     const { card, request } = await new ChatUser(world).types('recover pve2 seen:"it is off" target:pve1');
     const [text, story] = [textOf(card), world.transcript.join('\n')];
     expect(world.wasUpset, story).toBe(true);
-    expect(request?.state, story).toMatch(upset === 'the bot is killed' ? /done/ : /done|failed/);
+    // A call that was under way is not sent again once the node is back, so its result may stay unknown.
+    const ends = { 'the bot is killed': /done/, 'the node returns': /done|failed/, both: /done|failed|in-doubt/ };
+    expect(request?.state, story).toMatch(ends[upset]);
     for (const vmid of GUESTS) {
       const { node, lock } = cluster.guest(vmid) ?? {};
       const isAway = node === 'pve1';
@@ -134,7 +140,7 @@ for (const scenario of [...new Set([...(askedFor === undefined ? SAMPLE : []), .
         isUp: true,
       });
       const atHome = new RegExp(
-        `${vmid} app${vmid}( runs on pve2| belongs to pve2)|Not begun: .*${vmid}|✗ ${vmid} .*(undone|Stopped|FAILED)`,
+        `${vmid} app${vmid}( runs on pve2| belongs to pve2)|Not begun: .*${vmid}|✗ ${vmid} .*(undone|Stopped|FAILED)|\\? ${vmid} |^FAILED, nothing changed|Nothing to do`,
       );
       expect(text, story).toMatch(isAway ? `${vmid} app${vmid} runs on pve1` : atHome);
     }

@@ -14,6 +14,7 @@ import { MINUTE, toMs, toSeconds } from '../../../src/core/basics/time-units.ts'
 import { type Clock, systemClock } from '../../../src/core/clock.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import type { StoredStep } from '../../../src/core/store/store.ts';
+import { KeyedQueue } from '../../../src/core/waiting/keyed-queue.ts';
 import { PEOPLE, sshOf } from '../../support/fakes/bot-world.ts';
 import { connectorFor } from '../../support/fakes/direct-reads.ts';
 import { UNLIMITED } from '../../support/fakes/no-rate-limits.ts';
@@ -91,11 +92,14 @@ export abstract class StoryWorld {
     const log = makeLog('error', { write: (line) => this.#onBroken(new Error(`the bot logged ${line}`)) });
     const store = await openStore(config.store);
     const writeStep = store.writeStep.bind(store);
-    store.writeStep = async (step, audit) => {
-      await this.beforeStepWrite(step);
-      await this.#crash?.promise;
-      return writeStep(step, audit);
-    };
+    // Steps run beside each other. A crash must not copy the store between the check and the write of another one.
+    const writes = new KeyedQueue();
+    store.writeStep = (step, audit) =>
+      writes.run('step', async () => {
+        await this.beforeStepWrite(step);
+        await this.#crash?.promise;
+        return writeStep(step, audit);
+      });
     const { shell } = config.clusters['off']!;
     const ssh = shell && this.#pendingCalls.watchSsh(openClusterSsh(shell, systemClock, log));
     const bot = assembleBot({

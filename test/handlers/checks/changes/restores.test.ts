@@ -8,11 +8,17 @@ import { create, replace, restore } from '../sample-changes.ts';
 describe('a planned restore', () => {
   const given = { description: 'CT 117 as of today, restored for Alice by Bascule' };
   const everything = { backupGuest: async (node: string) => ({ node }) };
-  const context = { everything, configured: (vmid: number) => ({ vmid }) } as unknown as CheckContext;
+  const context = { everything, changes: [], configured: (vmid: number) => ({ vmid }) } as unknown as CheckContext;
 
   test('is not made of a new guest without a backup', async () => {
     expect([create(), restore()].map((change) => isRestore(change as never))).toEqual([false, true]);
     expect(await readPlannedRestores([create()] as never, context)).toEqual([]);
+  });
+
+  test('in a recovery sets the old config aside, and is not forced', async () => {
+    const changes = [{ kind: 'recover', vmid: 110, from: 'ovh2', target: 'ovh1' }];
+    const [found] = await readPlannedRestores([replace()] as never, { ...context, changes } as never);
+    expect(cardTextAsString(found!.asRoot)).toMatch(/^wait for ovh2, .*ovh2\/lxc\/110.* && pct restore 110 \S+$/);
   });
 
   // biome-ignore format: this is a table
