@@ -47,6 +47,14 @@ const monthlyUpdateSteps = (audit: Audit, nodes: string, fact: Fact, about: stri
 const worstNightSteps = ({ world }: Simulator, audit: Audit): readonly GuideStep[] => [
   {
     part: 'One of two nodes dies',
+    title: 'Remove the replica of 104 pihole',
+    about: 'That leaves it only its backups, like most guests of small sites.',
+    person: 'alice',
+    send: 'replication remove 104-0',
+    happened: () => audit.has('request', 'replication remove'),
+  },
+  approvalStep(audit, 'replication remove', 'Approve the removal as Oscar', 'The other guests keep their replicas.'),
+  {
     title: 'Turn off pve2',
     about: 'pve1 loses quorum. Wait for the alert, which names the guests and what to do.',
     flip: { id: 'pve2', on: false },
@@ -66,7 +74,12 @@ const worstNightSteps = ({ world }: Simulator, audit: Audit): readonly GuideStep
     press: 'Start guests of pve2 elsewhere',
     happened: () => audit.has('request', 'vm recover'),
   },
-  approvalStep(audit, 'vm recover', 'Approve the start as Oscar', 'The guests start from their replicas.'),
+  approvalStep(
+    audit,
+    'vm recover',
+    'Approve the start as Oscar',
+    '104 is restored from its backup, with its own number and address. The others start from their replicas.',
+  ),
   ...returnSteps(world, audit, 'pve2'),
 ];
 

@@ -51,7 +51,8 @@ export async function withStateOfOutage(result: CardWithOffers, request: Request
     const first = [...(isInvited && !isRemoved ? uncheckedReceiveLines(unchecked) : []), ...down];
     const mustWait = (line: CardText) => (isRemoved || order || down[0]) && adviceOf(line)?.needs.includes(node);
     const rest = (card.lines ?? []).filter((line) => !mustWait(line));
-    const asChoice = (line: CardText) => (toRecover[0] ? cardText`Next: ${recoverOrRejoin(toRecover, line)}` : line);
+    const asChoice = (line: CardText) =>
+      toRecover[0] ? cardText`Next: ${recoverOrRejoin(node, toRecover, line)}` : line;
     const warned = rest.map((line) => (nodeInvitedBy(line) === node ? (warning ?? asChoice(line)) : line));
     card = {
       ...card,

@@ -45,7 +45,7 @@ function blocks(heading: string): readonly Typed[] {
   });
 }
 
-/** Guests that run, by name: a copy from a backup has another number and the same name. */
+/** Guests that run, by name. */
 const running = () =>
   [...crashWorld.simulator.world.state.guests.values()].flatMap(({ running, config, node }) =>
     running ? [`${config['hostname'] ?? config['name']} on ${node}`] : [],

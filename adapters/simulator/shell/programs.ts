@@ -2,6 +2,7 @@ import { request } from 'node:https';
 import { toMs } from '../../../src/core/basics/time-units.ts';
 import { guestConfigPath } from '../api/call.ts';
 import { nodesVisibleFrom } from '../cluster/quorum.ts';
+import { keepConfig } from '../node-program/set-aside.ts';
 import type { Simulator } from '../simulator.ts';
 
 /** What root's programs on a simulated node print, and their exit code. Most ask the API of their node, as the real ones do. */
@@ -120,7 +121,13 @@ const mv: Program = ([from = '', to = ''], { simulator: { world }, node }) => {
   const guest = world.guest(Number(vmid));
   const exists = guest && (source === '*' || guest.node === source) && (guest.kind === 'lxc') === (folder === 'lxc');
   if (!exists) return failed(`mv: cannot stat '${from}': No such file or directory`, 1);
-  if (!world.nodes.has(target)) return failed(`mv: cannot move '${from}' to '${to}': No such file or directory`, 1);
+  const [, keptAs] = /^(.*)\.kept-\d+$/.exec(to) ?? [];
+  if (keptAs === from && world.quorate(node)) {
+    keepConfig(world, guest);
+    return {};
+  }
+  if (keptAs === undefined && !world.nodes.has(target))
+    return failed(`mv: cannot move '${from}' to '${to}': No such file or directory`, 1);
   if (!world.quorate(node)) return failed(`mv: cannot move '${from}' to '${to}': Permission denied`, 1);
   if (guest.node === target) return failed(`mv: '${from}' and '${to}${vmid}.conf' are the same file`, 1);
   world.reassign(guest, target);

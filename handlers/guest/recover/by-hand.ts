@@ -84,18 +84,20 @@ export interface ManualRestore extends ManualRecovery {
 }
 
 /**
- * The backup is restored as a new guest, so that this can be tried again. Only then is the old configuration taken from
- * the node that is off, which therefore does not start the guest a second time when it returns.
+ * These lines do what `recover` does. The old config is set aside under a name that no earlier outage has used, so the node
+ * that is off does not start the guest a second time, and the restore needs no force.
  */
-export function linesToRestore({ vmid, type, from, to, jobs, backups, storage }: ManualRestore): readonly string[] {
-  const restore = type === 'lxc' ? 'pct restore $NEW $FILE' : 'qmrestore $FILE $NEW';
+export function linesToRestore({ vmid, type, from, jobs, backups, storage }: ManualRestore): readonly string[] {
+  const config = `${guestConfigFolder(from, type)}/${vmid}.conf`;
+  const restore = type === 'lxc' ? `pct restore ${vmid} $FILE` : `qmrestore $FILE ${vmid}`;
   return [
     notAMemberLine(from),
-    `NEW=$(pvesh get /cluster/nextid)`,
     `FILE=$(pvesm list ${backups} --vmid ${vmid} | tail -n 1 | cut -d ' ' -f 1)`,
+    ...jobs.map(pauseLine),
+    `OLD=${config}`,
+    'mv $OLD $OLD.kept-$(date +%s)',
     `${restore} --storage ${storage}`,
-    ...linesToStart({ vmid, type, from, to, jobs }).slice(1, -1),
-    `${GUEST_TOOL[type]} start $NEW`,
+    `${GUEST_TOOL[type]} start ${vmid}`,
   ];
 }
 

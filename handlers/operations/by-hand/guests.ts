@@ -41,7 +41,9 @@ export const recoverByHand =
     const to = target ?? [...enabled, ...own].find((job) => job.target !== from)?.target;
     const steps = linesToStart({ vmid, type, from, to: to ?? 'NODE', jobs: own.map(({ id }) => id) });
     const hasReplica = own.some((job) => job.target === to);
-    const needs = hasReplica ? '' : ' The guest has no replica there, so all its disks must be on shared storage.';
+    const needs = hasReplica
+      ? ''
+      : ` The guest has no replica there, so all its disks must be on shared storage. If they are not, ask the bot to recover ${from}: it says how to restore the guest.`;
     return {
       does: `start ${vmid} elsewhere`,
       on: to ?? 'another node, whose name replaces NODE',

@@ -6,6 +6,7 @@ import { mayHaveOldDisks, type Standby } from '../../../src/core/ha/survival.ts'
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { diskForDefaults } from '../../../src/core/pve/copied-disks.ts';
 import { whyArchitectureDiffers } from '../../../src/core/pve/processors.ts';
+import { isIsoImage } from '../../../src/core/pve/volumes.ts';
 import { copiedDisks, wereCopiesSearched } from '../../../src/core/systems/zfs-copies.ts';
 import { arrivingRestarted } from '../../guest/placement/arrival.ts';
 import { checkCanRunOn } from '../../guest/placement/can-run.ts';
@@ -196,6 +197,9 @@ function restoreFromBackup(
 ): Pick<StuckAfterOutage, 'to' | 'lines'> {
   const storage = diskForDefaults(detail)?.storage;
   if (!backup || storage === undefined || backup.missingDisk) return {};
+  // A restore under its own number would put an older disk in the place of one that is whole.
+  const shared = (holdings.storages.get(detail.node) ?? []).filter((one) => one.shared).map(({ id }) => id);
+  if (detail.volumes.some((one) => shared.includes(one.storage ?? '') && !isIsoImage(one.volid))) return {};
   const hasStorage = (node: string, id: string) =>
     (holdings.storages.get(node) ?? []).some((candidate) => candidate.id === id && candidate.active);
   const others = holdings.nodes.filter((node) => haStartsGuestsOn(node) && node.name !== detail.node);

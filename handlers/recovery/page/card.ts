@@ -3,7 +3,7 @@ import { mayNotComeBackLines } from '../../../src/core/alerts/survival-text.ts';
 import type { Card, CardText } from '../../../src/core/chat/card.ts';
 import { isSingleNode } from '../../../src/core/cluster/membership.ts';
 import type { ShortLine, ShortNotice } from '../../../src/core/commands/schedule.ts';
-import { aside, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, aside, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, linesAtMost } from '../../../src/core/text/format.ts';
 import { bindMountWarningOfAll } from '../../cards/bind-mounts.ts';
 import { usesHa } from '../forecast/cluster-state.ts';
@@ -39,6 +39,7 @@ export async function recoveryPlanCard(plan: RecoveryPlan, changes: readonly str
   const doubtful = nodes.flatMap(({ byHa }) => byHa).filter(({ why }) => why !== undefined);
   const mayFail = doubtful.length > 0 ? ` and may fail to start ${doubtful.length}` : '';
   const reasons = doubtful.map(({ member: { detail }, why = '' }) => ({ guest: detail, why }));
+  const restorable = nodes.flatMap(({ stuck }) => stuck).filter((fate) => fate.lines).length;
   const whoStarts = usesHa(state)
     ? `HA starts ${countOf(total('byHa') - doubtful.length, 'guest')}${mayFail}, you start ${total('byHand')}`
     : `you start ${countOf(total('byHand'), 'guest')}`;
@@ -48,6 +49,11 @@ export async function recoveryPlanCard(plan: RecoveryPlan, changes: readonly str
     lines: [
       ...lines,
       `If their node fails, ${whoStarts} by hand, ${total('stuck')} must wait for the node or a backup.`,
+      ...(restorable > 0
+        ? [
+            cardText`${asCode('{root}recover NODE')} brings ${restorable} of those back from their backups, with one approval.`,
+          ]
+        : []),
       ...mayNotComeBackLines(reasons),
       ...bindMountWarningOfAll(guests, 'recovery'),
       'Before you start a guest elsewhere, make sure that its own node is off: otherwise it runs twice and its data is damaged.',

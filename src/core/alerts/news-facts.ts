@@ -63,7 +63,7 @@ type NodeFacts = OutageFacts & {
   backBy?: number;
   /** The guests that HA does not start elsewhere. It is `true` where the news' own guests are meant. */
   stillDown?: readonly GuestName[] | true;
-  recovered?: readonly (GuestName & { to: string; dataLoss?: DataLoss; upAt?: number })[];
+  recovered?: readonly (GuestName & { to: string; dataLoss?: DataLoss; upAt?: number; isRestored?: true })[];
   movedStopped?: readonly GuestName[];
   soonOff?: boolean;
   /** An alert about the cleanup takes over. */

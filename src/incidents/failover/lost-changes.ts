@@ -93,9 +93,15 @@ function rejoinLines(incident: Incident, node: string, orders: NodeOrders, down:
       `The cluster has no quorum. If the node to which the guests moved is down too, bring it back before ${node}.`,
     ];
   const invitation = stated.rejoin({ kind: 'rejoin', node, isSafe: true });
-  return adviceLines({ id: 'may-rejoin', says: recoverOrRejoin(down, invitation), needs: [node] });
+  return adviceLines({ id: 'may-rejoin', says: recoverOrRejoin(node, down, invitation), needs: [node] });
 }
 
-/** Guests are started elsewhere only while their node is off, so the two ways are always named as a choice. */
-export const recoverOrRejoin = (down: readonly GuestName[], invitation: CardText): CardText =>
-  down.length > 0 ? cardText`start ${nameOrCount(down)} elsewhere, or bring the node back: ${invitation}` : invitation;
+/**
+ * Guests are started elsewhere only while their node is off, so the two ways are always named as a choice. The first is
+ * tied to `recover`, and goes if that would be refused.
+ */
+export function recoverOrRejoin(node: string, down: readonly GuestName[], invitation: CardText): CardText {
+  if (down.length === 0) return invitation;
+  const says = `start ${nameOrCount(down)} elsewhere, or bring the node back: `;
+  return cardText`${{ says, command: 'recover', options: { vmid: node }, vmids: [], isAside: true }}${invitation}`;
+}

@@ -30,7 +30,8 @@ export function splitOffRecovery(news: News): readonly News[] {
   const ofRecovery = news.lines.filter(isOfRecovery);
   if (ofRecovery.length === 0) return [news];
   const ofNode = news.lines.filter((line) => !ofRecovery.includes(line));
-  const recovery = worded(`Guests of ${news.node ?? 'the node'} were moved by hand`, ofRecovery);
+  const fate = recovered.every(({ isRestored }) => isRestored) ? 'restored' : 'moved by hand';
+  const recovery = worded(`Guests of ${news.node ?? 'the node'} were ${fate}`, ofRecovery);
   return [
     { ...news, ...worded(news.title, ofNode, news.advice) },
     { ...news, ...recovery, severity: 'notice', facts: { recovered } },

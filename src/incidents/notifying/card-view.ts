@@ -10,6 +10,7 @@ import { withoutAdviceToUnlock } from '../backups/failed-backups.ts';
 import { findHandlingRequest, incidentOffers } from '../cards/buttons.ts';
 import { repeatsKeepButton, withCureFirst } from '../cards/cure-first.ts';
 import { offersFromConfig } from '../cards/script-and-restart-buttons.ts';
+import { judgingNodeByItsGuests } from '../failover/recovered-card.ts';
 import type { IncidentMessagesParts } from '../parts.ts';
 import { type AlertRoute, clusterAlertRoutes } from '../routes.ts';
 import type { AlertCardContext } from '../subjects/subject.ts';
@@ -68,7 +69,7 @@ export async function withOffers(
   const judge =
     incident.kind === 'ha-may-not-start' ? undefined : parts.offerChecks?.judgeFor(incident.cluster, incident.id);
   const wanted = { ...written, offers: incidentOffers(incident, scene, parts.known, judge, about) };
-  const checked = judge ? withoutRefusedOffers(wanted, judge) : wanted;
+  const checked = judge ? withoutRefusedOffers(wanted, judgingNodeByItsGuests(incident, judge)) : wanted;
   const { offers: possible, ...card } = (await parts.setups?.fit(incident.cluster, checked)) ?? checked;
   const offers: StoredOffer[] = [];
   const actions: CardButton[] = [];

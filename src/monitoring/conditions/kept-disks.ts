@@ -68,7 +68,7 @@ function troubleOf(node: string, unsorted: readonly KeptDisks[], world: Detector
   const present = guests.filter(({ vmid }) => vmid in world.guests);
   const isAway = ({ aside }: KeptDisks) => aside.mayGoHome && (world.guests[aside.vmid]?.node ?? node) !== node;
   const home = kept.some(isAway)
-    ? [{ label: `Move guests back to ${node}`, command: 'node return', options: { node } }]
+    ? [{ label: `Return ${node} to normal`, command: 'node return', options: { node } }]
     : [];
   const offers = [...home, ...present.slice(0, MAX_BUTTONS - home.length).map((guest) => goBackOffer(guest, node))];
 

@@ -91,15 +91,14 @@ test('no button of the demo’s troubles is refused, with quorum or without', as
   expect(await pressAllWithoutRefusal(laterCards())).toContain('Show quorum');
 });
 
-test('after the loss of a node, guests with a replica can be started elsewhere, and the others restored', async () => {
+test('after the loss of a node, one button brings back the guests that have a replica or a backup', async () => {
   await open({ ...demoWorld('9.2'), ha: [], haRules: [], replication: [{ id: '117-0', target: 'ovh3' }] });
   await goesOn(20);
   await world.simulator.unplug('ovh1');
   await goesOn(240, 40);
   const labels = await pressAllWithoutRefusal();
-  expect(labels.filter((label) => label.includes('elsewhere'))).toEqual(['Start 117 elsewhere…']);
-  expect(labels, world.oscar.sees().join('\n')).toContain('Restore 101 from backup');
-  expect(labels).not.toContain('Restore 117 from backup');
+  expect(labels.filter((label) => label.includes('elsewhere'))).toEqual(['Start guests of ovh1 elsewhere…']);
+  expect(labels.filter((label) => label.startsWith('Restore'))).toEqual([]);
   await world.oscar.says('restore 201');
   await world.oscar.reads(
     'ovh1 is offline, and no backup of VM 201 docker-prod was found',

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { expectAnswer, expectFacts, told, until } from './asking.ts';
+import { afterwards, expectAnswer, expectFacts, told, until } from './asking.ts';
 import { container, removal } from './container.ts';
 import { cutSend, fill } from './cut-send.ts';
-import { machine } from './machine.ts';
+import { machine, refusal } from './machine.ts';
 
 /**
  * Real corosync: this node, ovh1 in a network namespace, two links between them, and a QDevice. Proxmox's cluster file
@@ -165,6 +165,35 @@ describe('when ovh1 has left', () => {
     expect(refused).toMatchObject({ kind: 'conflict', why: expect.stringContaining('bytes were written') });
     await machine.sh(`zfs rollback ${dataset}@__replicate_${vmid}-0_1795000000__`);
     expect(await told('guest/return', 'guest.return', back)).toEqual({ vmid, node: 'ovh1', changed: true });
+  });
+
+  test('its config is set aside twice without overwriting, and swapped back with its firewall rules', async () => {
+    const [there, here, rules] = [
+      `/etc/pve/nodes/ovh1/lxc/${vmid}.conf`,
+      `/etc/pve/lxc/${vmid}.conf`,
+      `/etc/pve/firewall/${vmid}.fw`,
+    ];
+    afterwards(`rm -f ${there}.kept-* ${here}.kept-* ${rules}`);
+    const read = () => machine.ask('guest.lost', { ...lost, aside: true });
+    await machine.sh(`mkdir -p /etc/pve/firewall; echo newest > ${rules}`);
+    const { digest: first } = await read();
+    await machine.sh(`${OVH1} ip address add ${GUEST_ADDRESS}/24 dev ring0`);
+    const heard = await refusal(machine.ask('guest.adopt', { ...lost, aside: first }));
+    expect(heard.why).toContain(`${GUEST_ADDRESS} still answers`);
+    await machine.sh(`${OVH1} ip address flush ring0`);
+    expect(await machine.ask('guest.adopt', { ...lost, aside: first })).toMatchObject({ changed: true });
+
+    await machine.sh(`test ! -e ${there}; { echo '#second outage'; cat ${there}.kept-1; } > ${there}`);
+    const { digest: second } = await read();
+    await machine.ask('guest.adopt', { ...lost, aside: second });
+    expect((await read()).kept).toMatchObject([{ digest: second }, { digest: first }]);
+
+    await machine.sh(`{ echo '#restored'; cat ${there}.kept-1; } > ${here}; echo older > ${rules}`);
+    for (const changed of [true, false])
+      expect(await machine.ask('guest.return', { ...back, aside: first })).toMatchObject({ changed });
+    expect(await read()).toMatchObject({ digest: first, kept: [{ digest: second }] });
+    const left = await machine.sh(`test ! -e ${here}; head -qn 1 ${here}.kept-1 ${here}.kept-1.fw ${rules}`);
+    expect(left.trim().split('\n')).toEqual(['#restored', 'older', 'newest']);
   });
 
   test('without the QDevice there is no quorum, and no guest is taken over', async () => {

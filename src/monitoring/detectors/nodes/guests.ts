@@ -78,8 +78,10 @@ export function noteGuestsRecoveredByHand(
   for (const guest of outage.recovered ?? []) {
     const { node, status } = world.guests[guest.vmid] ?? {};
     const start = outage.starts?.[guest.vmid];
-    if (outage.restored?.includes(guest.vmid))
+    if (outage.restored?.includes(guest.vmid)) {
+      guest.isRestored = true;
       guest.dataLoss = { basis: 'restored from a backup', lastAlive: guest.dataLoss.lastAlive, seconds: null };
+    }
     // When the node returns, a moved guest may be listed as running by what that node reported before its outage.
     if (start?.node === guest.to) guest.upAt = start.upAt;
     else if (node === guest.to && status === 'running' && !memory.nodes[name]?.online) guest.upAt ??= at;

@@ -129,3 +129,11 @@ test.each([
   await world.oscar.reads('is back on pve2, and NOT started yet', 'Start 102');
   expect(diskInUse(world, 102)).toBe(old[1]);
 });
+
+test('disks whose config root has set aside are not offered for deletion, though the bot has no record of them', async () => {
+  const world = await openPair(GUESTS, {}, { replication: [] });
+  for (const { vmid } of GUESTS) keepConfig(world.simulator.world, world.guest(vmid)!);
+  await world.oscar.says('storage space node:pve2 storage:local-zfs');
+  const card = await world.oscar.reads('the kept config 101.conf.kept-1', 'the kept config 102.conf.kept-1');
+  expect(card).not.toContain('pvesm free');
+});

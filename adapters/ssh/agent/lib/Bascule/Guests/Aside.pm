@@ -45,7 +45,7 @@ sub digest_of {
 # Lists the numbers in the names of a config's kept files and of their firewall files, the highest first.
 sub kept_numbers {
     my ($config) = @_;
-    my %number = map { /[.]kept-([1-9][0-9]{0,5})(?:[.]fw)?\z/x ? ($1 => 1) : () } glob "$config.kept-*";
+    my %number = map { /[.]kept-([1-9][0-9]{0,10})(?:[.]fw)?\z/x ? ($1 => 1) : () } glob "$config.kept-*";
     my @numbers = sort { $b <=> $a } keys %number;
     return @numbers;
 }
