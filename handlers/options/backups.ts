@@ -33,6 +33,11 @@ export const backupModeOption = choiceOption(BACKUP_MODES, {
   example: 'mode:stop',
 });
 
+export const testedBeforeOption = choiceOption(['overwrite'], {
+  summary: 'If the test passes, its result offers the overwrite from that backup',
+  example: 'before:overwrite',
+});
+
 export const newBackupJobOption = defineOption<string>({
   summary: 'Name of the new backup job',
   alsoNamed: 'name',

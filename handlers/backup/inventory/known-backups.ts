@@ -7,6 +7,7 @@ import {
   backupClaim,
   backupClaims,
   canStartFrom,
+  isIntactBackup,
   newestUsableBackup,
 } from '../../../src/core/backups/usable-backups.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
@@ -114,6 +115,8 @@ function describeLastBackup(
   if (onlyLogged.length > 0) return 'unknown: none in the task logs';
   const unproven = backups.find((backup) => backup.isUnproven && isOwnBackup(backup));
   if (unproven) return `none verified since damage was found on ${unproven.storage}`;
+  if (backups.some((backup) => backup.hasFailedTest && isIntactBackup(backup)))
+    return 'none but one that has failed its test';
   if (backups.some(isOwnBackup)) return 'only damaged ones';
   return backups.some(({ owner }) => owner === 'earlier-guest')
     ? 'none found, only those of an earlier guest'

@@ -5,7 +5,8 @@ import {
   COPY_STOPPED,
   type TestDeadline,
 } from '../../../src/core/backups/restore-tests/verdict.ts';
-import type { Card } from '../../../src/core/chat/card.ts';
+import type { Card, CommandOffer } from '../../../src/core/chat/card.ts';
+import type { CardWithOffers } from '../../../src/core/commands/command.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
@@ -29,6 +30,8 @@ export type TestIntent = CopyIntent & {
   readonly lacksMemory?: true;
   /** The guest has a newer backup than the one that was chosen. */
   readonly isOlder?: true;
+  /** An overwrite was refused until this backup has been read. */
+  readonly offersOverwrite?: true;
   /** Only a scheduled test has one. */
   readonly deadline?: TestDeadline;
   /** These ISO images are taken out of the copy's drives, since its node lacks them. */
@@ -38,7 +41,7 @@ export type TestIntent = CopyIntent & {
 export const NO_AGENT_KNOWN = 'no guest agent of this VM has answered the bot';
 
 /** Only a copy that has booted earns the tick. */
-export function passedTestCard(plan: Plan<TestIntent>, run: RunRecord): Card {
+export function passedTestCard(plan: Plan<TestIntent>, run: RunRecord): CardWithOffers {
   const { backup, guest, made, ports = [], rawLines = [], start } = plan.intent;
   const lines = [describeWhatRan(plan, run)];
   if (ports.length > 0) lines.push(`The copy listens on the same ports as the original: ${ports.join(', ')}.`);
@@ -55,8 +58,15 @@ export function passedTestCard(plan: Plan<TestIntent>, run: RunRecord): Card {
     ...resultCard(`${title}: ${guest}, backup of ${made}`, run, lines),
     tone: hasBooted ? 'good' : 'plain',
     details: [`Backup ${backup}`],
+    ...(plan.intent.offersOverwrite && { offers: [overwriteOffer(plan)] }),
   };
 }
+
+const overwriteOffer = (plan: Plan<TestIntent>): CommandOffer => ({
+  label: 'Restore over the original',
+  command: `${GUEST_NOUN[restoredGuestType(plan)]} restore`,
+  options: { vmid: plan.target.id, from: plan.intent.backup, overwrite: 'yes' },
+});
 
 const missingImageLines = ({ missingImages = [], node }: TestIntent): string[] =>
   missingImages.map(

@@ -40,6 +40,7 @@ import { whyDisksAreUnseen } from '../../guest/missing-disks.ts';
 import { volumesDeletedWithGuest } from '../../guest/own-disks.ts';
 import { isLeftOutVmDisk } from '../../guest/restore/kept-disks.ts';
 import { excludedPathFacts } from './excluded-paths.ts';
+import { failedTestDangers, readFailedTests, withFailedTests } from './failed-tests.ts';
 
 /** Finds the backup that a deletion relies on, and says what it would not bring back. */
 export async function judgeBackupsLeft(
@@ -82,14 +83,24 @@ async function judgeSource(guest: GuestDetail, volid: string, context: CheckCont
   const isNamed = (key: string) => archived.disks.some((disk) => disk.key === key && !disk.held);
   const volumes = guest.volumes.filter((volume) => !isNamed(volume.key) && !isLeftOutVmDisk(guest, volume));
   if (!source) return {};
-  const risks = await openAndJudge(await confirmOwner(source, guest.node, reader), { ...guest, volumes }, context);
+  const risks = [
+    ...(await openAndJudge(await confirmOwner(source, guest.node, reader), { ...guest, volumes }, context)),
+    ...failedTestDangers(
+      { backup: source, subject: 'This backup' },
+      backups,
+      await readFailedTests(guest, context),
+      context,
+    ),
+  ];
   return { risks, observations: await excludedPathFacts(guest, [source.storage], context) };
 }
 
 async function judgeLastBackup(guest: GuestDetail, destroys: boolean, context: CheckContext): Promise<CheckFindings> {
   const now = toSeconds(context.clock.now());
+  const tests = destroys ? await readFailedTests(guest, context) : {};
   const answer = await attempt(async () => {
-    const read = await readGuestBackups(context.reader, guest);
+    const listed = await readGuestBackups(context.reader, guest);
+    const read = { ...listed, backups: withFailedTests(listed.backups, tests) };
     const newest = newestUsableBackup(read.backups);
     return newest ? { ...read, backups: await markEarlierGuest(read.backups, newest, guest, context.reader) } : read;
   });
@@ -110,7 +121,11 @@ async function judgeLastBackup(guest: GuestDetail, destroys: boolean, context: C
     const why = unusable ? backupShortfalls(unusable) : [];
     return { observations, risks: [...found, ...why.map(after('No backup is usable, not even the newest.'))] };
   }
-  const risks = found.filter(({ code }) => code !== 'not-in-backup');
+  const risks: PlanDanger[] = found.filter(({ code }) => code !== 'not-in-backup');
+  const all = read?.backups ?? [];
+  risks.push(
+    ...failedTestDangers({ backup: newestButForTests(all), subject: 'The newest backup' }, all, tests, context),
+  );
   const leftOut = volumesNotBackedUp(volumesDeletedWithGuest(guest));
   const lost = [...new Set([...leftOut, ...(found.find(({ code }) => code === 'not-in-backup')?.lacks ?? [])])];
   const which = lost.length > leftOut.length ? 'The last backup does not hold' : 'Backups leave out';
@@ -120,6 +135,10 @@ async function judgeLastBackup(guest: GuestDetail, destroys: boolean, context: C
   // Where there is no backup, the danger says so already.
   return read && hasNoBackups(read) ? { risks } : { observations, risks };
 }
+
+/** People would rely on this backup if they knew of no test. */
+const newestButForTests = (backups: readonly Backup[]): Backup | undefined =>
+  newestUsableBackup(backups.map((backup) => ({ ...backup, hasFailedTest: undefined })));
 
 /** The backup that the card of the approved plan named. A newer one is as good, but an older one is not. */
 function namedBackup({ vmid }: Guest, { previous }: CheckContext): BackupClaim | undefined {
@@ -160,8 +179,12 @@ async function judgeOtherBackups(
   // If the newest lacks the system disk, that is only presumed of the older ones until they are opened.
   if (!backups.every(canStartFrom))
     backups = await confirmNewestOwners(backups, guest.node, context.reader, MAX_CONFIRMED);
+  const tests = await readFailedTests(detail, context);
+  backups = withFailedTests(backups, tests);
   const deleted = backups.find(({ volid }) => volid === change.backup);
   if (!deleted) return {};
+  const backup = newestButForTests(backups.filter((other) => other !== deleted));
+  const untrusted = failedTestDangers({ backup, subject: 'The newest backup that is left' }, backups, tests, context);
   const lacked = (await openAndJudge(deleted, guest, context)).flatMap(({ lacks = [] }) => lacks);
   const isLoss = ({ lacks }: Shortfall) => isIntactBackup(deleted) && !lacks?.every((name) => lacked.includes(name));
   const others = backups.filter((other) => other !== deleted && isUsableBackup(other) && canStartFrom(other));
@@ -176,9 +199,14 @@ async function judgeOtherBackups(
   if (!losses) {
     const doubt = await whyDisksAreUnseen(detail, context);
     const onlyCopy = doubt ? ` ${doubt}, so this backup may be all that is left of it.` : '';
-    return { risks: [{ code: 'last-backup', says: `No other usable backup of this guest was found.${onlyCopy}` }] };
+    return {
+      risks: [
+        { code: 'last-backup', says: `No other usable backup of this guest was found.${onlyCopy}` },
+        ...untrusted,
+      ],
+    };
   }
-  const risks = losses.map(after('The best remaining backup has a problem.'));
+  const risks = [...losses.map(after('The best remaining backup has a problem.')), ...untrusted];
   if (others.every(({ at }) => at < deleted.at))
     risks.push({ code: 'newest-backup', says: 'This is the guest’s newest backup.' });
   const storages = others.map(({ storage }) => storage);

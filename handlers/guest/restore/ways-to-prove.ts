@@ -12,7 +12,7 @@ export function waysToProve(
   { volid }: Pick<Backup, 'volid'>,
 ): { readonly next: CardText; readonly offers: readonly CommandOffer[] } {
   const options = { vmid: String(vmid), from: volid };
-  const test = { label: 'Test backup first', command: 'backup test', options };
+  const test = { label: 'Test backup first', command: 'backup test', options: { ...options, before: 'overwrite' } };
   const copy = { label: 'Restore as a copy', command: `${GUEST_NOUN[type]} restore`, options };
   const always = /:backup\/(ct|vm)\//.test(volid)
     ? 'verify the backup on the Backup Server, which needs no room, and ask again'

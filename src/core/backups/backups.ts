@@ -23,6 +23,8 @@ export interface Backup {
   readonly lacksChunks?: true;
   /** A test or a restore found the archive corrupt, and it has not been read in full since. */
   readonly failedToUnpack?: true;
+  /** Its copy has failed a test, although it may unpack. Only the plans that delete something look that up. */
+  readonly hasFailedTest?: true;
   /** When the bot last saw it read in full, as by a test or a restore, in epoch seconds. */
   readonly readAt?: number;
   /** Its log names these as unreadable, mostly without their folder. The rest of it can be restored. */

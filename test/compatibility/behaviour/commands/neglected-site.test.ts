@@ -5,6 +5,7 @@ import type { CommandRow } from './row.ts';
 
 /** By its code, why no recording holds a grave danger: what prevents staging it, or that it is not released yet. */
 const NOT_RECORDED: Partial<Record<keyof typeof PLAN_DANGER_CODES, string>> = {
+  'backup-failed-test': 'It is not released yet.',
   'damaged-pool': 'It needs an open alert of monitoring.',
   'doubtful-safety-backup': 'It needs a backup test that has failed, and a later one that has passed.',
   'named-backup-gone': 'It needs a plan that is made again after its approval.',

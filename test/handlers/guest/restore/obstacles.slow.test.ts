@@ -45,7 +45,8 @@ describe('a backup on a Backup Server that nobody has read', () => {
     const world = await withoutSpareStorage();
     await world.alice.clicks('Test backup first');
     await agree(world, 'backup test');
-    await overwrite(world, 200);
+    await world.alice.clicks('Restore over the original');
+    await agree(world, 'vm restore');
     expect(world.simulator.backups.of(200).map(({ storage }) => storage)).toEqual(['pbs', 'pbs']);
   });
 
