@@ -23,3 +23,10 @@
   what: ['drops POST /nodes/*/lxc description=*', 'adds POST /nodes/*/lxc description=*link_down=1*', 'adds undo SSH * guest.unlock lock=create *']
   reason: The copy is as disconnected as before. Its notes mark it as a test's, and the unlock is only for a restore that was killed.
   changelog: A backup test blames only the backup
+
+- part: commands
+  releases: 0.14.0
+  id: 'neglected: ct restore vmid:135 from:latest overwrite:yes'
+  what: is refused
+  reason: Its only backup is on a storage with a key, and the safety backup went in the clear to a share. A test or verification of the backup lifts the refusal.
+  changelog: gets no unencrypted safety backup
