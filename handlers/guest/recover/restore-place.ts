@@ -139,8 +139,9 @@ function whyNoRoom(place: Claim, earlier: readonly Claim[]): string | undefined 
     const needs = (own ?? 0) + (ofOthers ?? 0);
     if (free === undefined || (hasTrait(type, 'thick') ? needs <= free : !leavesTooLittleRoom(storage, needs)))
       continue;
+    const reserve = needs <= free ? '. The rest is too little for the guests that run there' : '';
     const beside = ofOthers ? `, of which the other guests take ${formatBytes(ofOthers)}` : '';
-    return `It needs ${formatBytes(own ?? 0)}, and ${id} of ${place.node} has ${formatBytes(free)} free${beside}`;
+    return `It needs ${formatBytes(own ?? 0)}, and ${id} of ${place.node} has ${formatBytes(free)} free${beside}${reserve}`;
   }
   return undefined;
 }

@@ -119,6 +119,8 @@ function assertNoSharedDisks({ volumes }: GuestSetup, storages: readonly Storage
   const isShared = (id: string | undefined) => storages.some((storage) => storage.id === id && storage.shared);
   const shared = volumes.filter((one) => isShared(one.storage) && !isUnusedDisk(one) && !isIsoImage(one.volid));
   if (shared.length === 0) return;
+  if (volumes.filter(isAttachedDisk).every(({ storage }) => isShared(storage)))
+    throwRefusal('conflict', { why: 'All its disks are on shared storage, and lack nothing', next: 'leave from: out' });
   throwRefusal('conflict', {
     why: `It is not restored in its place, since that would lose what it has on shared storage: ${shared.map(diskLabel).join(', ')}`,
     next: cardText`wait for its node, or restore a copy: ${asCode('{root}backup list')}`,

@@ -77,6 +77,12 @@ test('an operator gets each guest from its best source, with the name and networ
   expect(world.guest(104)).toMatchObject({ node: 'pve1', running: false });
 });
 
+test('the alert offers the recovery where no guest has a replica', async () => {
+  const world = await loseNodeWith([ct(102), vm(103)]);
+  await world.oscar.fills('Start guests of pve2 elsewhere…', { seen: 'its lights are dark' });
+  await world.nina.reads('restore 2 guests');
+});
+
 test('one button takes only the replicas', async () => {
   const world = await loseNodeWith([vm(101), ct(102)]);
   await world.oscar.says(`recover pve2 ${SAW}`);

@@ -40,7 +40,7 @@ test.each<[string, 'lxc' | 'qemu', PossiblePlace[], Claim[], string | RegExp]>([
   ['restores are spread over the nodes', 'qemu', both(THIN, 10), [place('a', THIN, 10)], 'b'],
   ['a replica takes memory, and no turn of a restore', 'qemu', both(THIN, 10), [replicaOn('a', 1)], 'a'],
   ['a node that lacks something comes last', 'qemu', [place('a', THIN, 10, { drawbacks: [1] }), place('b', THIN, 10)], [place('b', THIN, 10)], 'b'],
-  ['a thin pool keeps room for the guests that run', 'qemu', [place('a', THIN, 50)], [place('a', THIN, 45)], /needs 50 GiB.*other guests take 45 GiB/],
+  ['a thin pool keeps room for the guests that run', 'qemu', [place('a', THIN, 50)], [place('a', THIN, 45)], /needs 50 GiB.*other guests take 45 GiB. The rest is too little/],
   ['thick LVM may be filled', 'qemu', [place('a', THICK, 50)], [place('a', THICK, 45)], 'a'],
   ['a storage of the same name on another node is another', 'qemu', [place('a', THIN, 50)], [place('b', THIN, 45)], 'a'],
   ['a shared storage is counted once for all nodes', 'qemu', [place('a', SHARED, 50)], [place('b', SHARED, 45)], /san of a has 100 GiB/],
