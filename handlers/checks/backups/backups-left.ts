@@ -51,13 +51,22 @@ export async function judgeBackupsLeft(
   const change = changes.find(({ kind }) => ['destroy', 'rollback', 'replace', 'delete-backup'].includes(kind));
   if (!change) return {};
   // Such a destroy relies on no older backup: its own is checked before anything is deleted.
-  if (change.kind === 'destroy' && context.plan.steps.some(keepsItsBackup)) return {};
+  if (change.kind === 'destroy' && context.plan.steps.some(keepsItsBackup)) return judgeComingBackup(guest, context);
   // These are needed last, and asked for now so that they cost no round trip of their own.
   void awaitLater(readExclusions(guest, context.everything));
   const detail = await context.reader.guestDetail(guest);
   if (change.kind === 'delete-backup') return judgeOtherBackups(detail, change, context);
   if (change.kind === 'replace') return judgeSource(detail, change.backup, context);
   return judgeLastBackup(detail, change.kind === 'destroy', context);
+}
+
+/** A new backup most likely has the fault that the last test found. The list is read only to name one that passed. */
+async function judgeComingBackup(guest: Guest, context: CheckContext): Promise<CheckFindings> {
+  const tests = await readFailedTests(await context.reader.guestDetail(guest), context);
+  if (!tests.failure) return {};
+  const read = answerOf(await attempt(() => readGuestBackups(context.reader, guest)));
+  const coming = { backup: { at: Number.POSITIVE_INFINITY }, subject: 'The new backup' };
+  return { risks: failedTestDangers(coming, read?.backups ?? [], tests, context) };
 }
 
 /** `guest.node` opens the archive. No backup holds an unused disk. */

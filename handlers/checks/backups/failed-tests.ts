@@ -34,7 +34,7 @@ export const withFailedTests = (backups: readonly Backup[], tests: FailedTests):
  * likely has the same fault. `all` are the guest's backups.
  */
 export function failedTestDangers(
-  { backup, subject }: { readonly backup: Backup | undefined; readonly subject: string },
+  { backup, subject }: { readonly backup: Pick<Backup, 'at'> | undefined; readonly subject: string },
   all: readonly Backup[],
   tests: FailedTests,
   { clock, zone }: Pick<CheckContext, 'clock' | 'zone'>,

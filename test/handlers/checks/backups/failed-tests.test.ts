@@ -3,7 +3,7 @@ import { whatIsLeftCheck } from '../../../../handlers/checks/what-is-left.ts';
 import type { TestRecord } from '../../../../src/core/backups/restore-tests/records.ts';
 import { noAlerts } from '../../../support/commands/call-command.ts';
 import { backup } from '../../../support/commands/fake-cluster-reader.ts';
-import { disks, type Given, inContext, world } from '../../../support/commands/scenario.ts';
+import { disks, type Given, inContext, plan, world } from '../../../support/commands/scenario.ts';
 import { expectFindings, fact, NOTHING, type Row, risk } from '../findings.ts';
 import { deleteBackup, destroy, ROOT_DISK, replace } from '../sample-changes.ts';
 
@@ -28,6 +28,7 @@ function tested(record: Partial<TestRecord>, exceptions: readonly object[] = [])
 const warns = (words: RegExp) => risk('backup-failed-test', null, words);
 const NEWEST_FAILED = tested({ failure: failed(0), passed: passed(1) });
 const NAMES_BOTH = new RegExp(`has FAILED its test: ${WHY}\\. The last backup that passed is .*${nth(1).volid}`);
+const BACKS_UP_FIRST = plan({ steps: [{ probe: { kind: 'backup-made', staysProtected: true } } as never] });
 
 // biome-ignore format: this is a table
 test.each<Row>([
@@ -40,6 +41,8 @@ test.each<Row>([
   ['an overwrite from one whose failure is accepted', overwritesFrom(0), NOTHING, tested({ failure: failed(0) }, [{ source: 'config', ignored: 'guest/103/backup-test', reason: 'passphrase' }])],
   ['an overwrite beside the failure of an earlier guest', overwritesFrom(0), NOTHING, tested({ name: 'other', failure: failed(0) })],
   ['a destroy, which then counts on yesterday’s backup', destroy(), [warns(NAMES_BOTH), risk('no-recent-backup', null, /34 h|1 d/), fact(/34 h|1 d/)], NEWEST_FAILED],
+  ['a destroy with a last backup, which may fail alike', destroy(), [warns(new RegExp(`new backup has passed no test.*FAILED.*${nth(1).volid}`))], NEWEST_FAILED, BACKS_UP_FIRST],
+  ['a destroy with a last backup, where only an older one has failed', destroy(), NOTHING, tested({ olderFailures: [failed(2)] }), BACKS_UP_FIRST],
   ['the deletion of the one that has passed', deletes(1), [warns(/newest backup that is left.*has FAILED/), risk('newest-backup', null, /newest/)], NEWEST_FAILED],
   ['the deletion of the only other one', deletes(1), [risk('last-backup', null, /No other usable/), warns(/has FAILED/)], NEWEST_FAILED, world({ backups: [nth(0), nth(1)] })],
   ['the deletion of the one that has failed', deletes(0), [risk('newest-backup', null, /newest/)], NEWEST_FAILED],
