@@ -20,7 +20,7 @@ const NEEDS_MORE: readonly (readonly [start: string, needs: string])[] = [
   ['file restore 103 /srv/notes.txt', 'a change that a failover has lost'],
   ['restore 100 overwrite:yes', 'a reinstalled host'],
   ['alert recheck', 'a read that hangs'],
-  ['set 200 cdrom:none', 'an ISO image in the drive'],
+  ['set 200 cdrom:', 'an ISO image in the drive'],
   ['qm set 200 --ide2', 'an ISO image in the drive'],
   ['recover ', 'a node that is off'],
   ['script update-packages', 'the script below it'],

@@ -25,8 +25,8 @@ describe('docs/reference/policies.md', () => {
   test.each([
     ['ovh', 'home'],
     ['home', 'ovh'],
-  ])('shows fourteen policies that load, change something, and pass the tests it shows, with %s first', (...names) => {
-    expect(examples).toHaveLength(14);
+  ])('shows fifteen policies that load, change something, and pass the tests it shows, with %s first', (...names) => {
+    expect(examples).toHaveLength(15);
     const directory = site(Object.fromEntries(examples.map((text, i) => [`${i}.cedar`, text])));
     const config = configSchema.parse({
       slack: { botToken: 'x', appToken: 'x' },
