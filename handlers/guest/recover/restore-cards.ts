@@ -30,7 +30,7 @@ export function describeChoice(plans: readonly Recovery[]): string | undefined {
   const restores = plans.filter(isFromBackup);
   const [oldest] = restores.toSorted((a, b) => (a.intent.at ?? 0) - (b.intent.at ?? 0));
   if (!oldest) return undefined;
-  const age = oldest.observations.find(({ label }) => label === BACKUP_AGE)?.value;
+  const age = oldest.observations.find(({ label }) => label === BACKUP_AGE)?.value ?? 'a backup';
   // The restores share the source of their backups, so they take as long together as in turn.
   const seconds = restores.reduce((sum, { expectedSeconds = 0 }) => sum + expectedSeconds, 0);
   const takes = formatDuration(Math.ceil(seconds / MINUTE) * MINUTE);
