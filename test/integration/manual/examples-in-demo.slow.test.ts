@@ -14,6 +14,7 @@ const NEEDS_MORE: readonly (readonly [start: string, needs: string])[] = [
   ['alert silence id:', 'the id of an alert'],
   ['alert test', 'a pager'],
   ['ssh extend', 'the grant above it'],
+  ['snapshot extend', 'the snapshot above it'],
   ['node reboot', 'the drain above it'],
   ['node return', 'a drain or a failure'],
   ['replication keep', 'a failover'],
