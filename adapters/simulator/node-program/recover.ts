@@ -132,8 +132,8 @@ const oldDrive = ({ vmid, storage }: VerbArgs<'vm.cloudinit.remove'>, { program 
 function removeOldDrive(args: VerbArgs<'vm.cloudinit.remove'>, call: ProgramCall) {
   const { node, world } = call.program;
   const { vmid, storage } = args;
-  if (world.state.storages.get(storage)?.type !== 'zfspool')
-    refuse('forbidden', `${storage} is no local ZFS storage of this node`);
+  if (world.state.storages.get(storage)?.shared !== false)
+    refuse('forbidden', `${storage} is no local storage of this node`);
   const [drive, vm] = [oldDrive(args, call), world.guest(vmid)];
   if (!drive) return { vmid, changed: false, evidence: 'it is not on this node' };
   if (drive.size !== 4 * MIB) refuse('forbidden', 'it does not have the size of a cloud-init drive');

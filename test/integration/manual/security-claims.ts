@@ -364,7 +364,7 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
     test: 'whatever its description says',
   },
   {
-    claim: '`vm.cloudinit.remove` deletes only a ZFS volume of 4 MiB named `vm-VMID-cloudinit`',
+    claim: '`vm.cloudinit.remove` deletes only a local volume of 4 MiB named `vm-VMID-cloudinit`',
     file: 'test/adapters/ssh/agent/guests/cloud-init.slow.test.ts',
     test: 'a disk that only has the name',
   },

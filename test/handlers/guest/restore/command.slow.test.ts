@@ -17,7 +17,7 @@ test('a container that was destroyed comes back from its backup, for who may res
   await world.oscar.says('backup list 110');
   await world.oscar.reads('1 backup of CT 110 metabase, which this cluster no longer has', 'ct restore vmid:110');
   await world.oscar.says('ct restore metabase');
-  await world.oscar.reads('restore CT 110 metabase', 'CT 110 metabase does not exist now');
+  await world.oscar.reads('restore CT 110 metabase', 'This cluster has no CT 110 metabase now');
   await world.nina.clicks('Approve', 'CT 110 metabase');
   await world.oscar.reads('Restored: 100 metabase-backup-', 'is stopped', 'No backup job covers this guest');
   expect(world.guest(100)?.config['net0']).toContain('link_down=1');

@@ -24,6 +24,18 @@ const zfs = ({ get = 'echo 4194304', destroy = 'echo "$@" >> $NODE/destroyed' })
 const [VERB, ARGS] = ['vm.cloudinit.remove', { vmid: 150, storage: 'local-zfs' }];
 const REMOVE: Call = [VERB, ARGS];
 
+const ON_THIN: Call = [VERB, { ...ARGS, storage: 'thin' }];
+const THIN_DRIVE = 'thin:vm-150-cloudinit';
+const onStorage = (section: string, volid = THIN_DRIVE, size = 4_194_304): Given => ({
+  'machine/etc/pve/storage.cfg': `${section}\n`,
+  [CONFIG]: `ide2: ${volid},media=cdrom\n`,
+  listed: JSON.stringify([
+    { volid: 'thin:vm-150-disk-0', size: 4_194_304 },
+    { volid, size },
+  ]),
+  'tools/pvesh': 'case $1 in get) cat $NODE/listed ;; *) echo "$@" >> $NODE/destroyed ;; esac',
+});
+
 eachTestHasNode({
   ...GUEST_IN_CLUSTER,
   [CONFIG]: DRIVE,
@@ -41,6 +53,20 @@ test('only the old drive is destroyed, and not by a dry run, a probe or a repeat
   expect(everything()['destroyed']).toMatch(/^\d+ \d+ destroy -r rpool\/data\/vm-150-cloudinit\n$/);
 });
 
+test.each([
+  ['lvmthin: thin', THIN_DRIVE],
+  ['dir: thin', 'thin:150/vm-150-cloudinit.qcow2'],
+])('on %s, Proxmox deletes the old drive', async (section, volid) => {
+  await give(onStorage(section, volid));
+  await resultOf(VERB, ON_THIN[1], 'dry-run');
+  expect(await resultOf(...ON_THIN)).toMatchObject({ changed: true });
+  expect(everything()['destroyed']).toMatch(
+    new RegExp(`^\\d+ \\d+ delete /nodes/ovh1/storage/thin/content/${volid}\n$`),
+  );
+  await give({ listed: '[]' });
+  expect(await resultOf(VERB, ON_THIN[1], 'probe')).toMatchObject({ state: 'already' });
+});
+
 // biome-ignore format: this is a table
 test.each<Row>([
   ['a disk that only has the name stays', zfs({ get: 'echo 8589934592' }), REMOVE, 'forbidden: size of a cloud-init drive'],
@@ -53,7 +79,10 @@ test.each<Row>([
   ['a drive that a migration may have brought stays', { [CONFIG]: `${DRIVE}lock: migrate\n` }, REMOVE, 'conflict: locked (migrate)'],
   ['a drive that another guest uses stays', { 'nodes/ovh1/qemu-server/151.conf': DRIVE }, REMOVE, 'forbidden: guest 151 uses it'],
   ['nothing is deleted without quorum', { members: '{"nodename":"ovh1","cluster":{},"nodelist":{}}' }, REMOVE, 'conflict: no quorum'],
-  ['nothing is deleted on other kinds of storage', {}, [VERB, { ...ARGS, storage: 'local' }], 'forbidden: no local ZFS storage'],
+  ['nothing is deleted on a shared storage', onStorage('lvm: thin\n\tshared 1'), ON_THIN, 'forbidden: no local storage'],
+  ['nor on one of a kind that is always shared', onStorage('nfs: thin\n\tserver a'), ON_THIN, 'forbidden: no local storage'],
+  ['nor on one of another node', onStorage('lvmthin: thin\n\tnodes ovh2'), ON_THIN, 'forbidden: no local storage'],
+  ['a disk on LVM that only has the name stays', onStorage('lvmthin: thin', THIN_DRIVE, 2 ** 33), ON_THIN, 'forbidden: size of a cloud-init drive'],
   ['a drive that ZFS keeps is not reported as deleted', zfs({ destroy: failing('dataset is busy') }), REMOVE, 'refused: dataset is busy'],
 ])('%s', (_name, given, call, refusal) => expectRefusal(call, refusal, given));
 

@@ -6,27 +6,55 @@ use strict;
 use warnings;
 use utf8;
 
-use Bascule::Answers qw(false fault one_line true);
-use Bascule::Commands qw($DRY_RUN command failure_reason ok record_dry_run);
+use Bascule::Answers qw(false fault one_line true unreadable);
+use Bascule::Commands qw($DRY_RUN command failure_reason json_output_of ok record_dry_run);
 use Bascule::Fields qw(a_storage_id a_vmid);
 use Bascule::Guests::Discard qw(must_be_unused);
 use Bascule::Guests::Recover qw(config_of membership must_be_quorate must_be_stopped settings_in);
 use Bascule::Registry qw(%VERB);
-use Bascule::Storage::Config qw(disk_settings known_storages);
+use Bascule::Settings qw($NODE);
+use Bascule::Storage::Config qw(disk_settings is_shared known_storages);
 use Bascule::Storage::Volumes qw(bytes_number is_zfs_here must_be_listed zfs_datasets);
 
 # Proxmox makes every cloud-init drive with this size.
 my $CLOUD_INIT_BYTES = 4 * 1024 * 1024;
 
-# The caller names no volume: only the name that Proxmox keeps for this drive can be deleted.
-sub cloud_init_dataset {
-    my ($what, $args) = @_;
-    my $storage = known_storages()->{ $args->{storage} };
-    fault('forbidden', $what, "$args->{storage} is no local ZFS storage of this node", 'delete it with pvesm free') if !is_zfs_here($storage);
+# Tools such as sanoid make snapshots of this drive too. ZFS still refuses one that is open, held or cloned.
+sub drive_on_zfs {
+    my ($what, $vmid, $storage) = @_;
     my @listed = zfs_datasets($what);
     must_be_listed($what, $storage->{pool}, \@listed);
-    my ($found) = grep { $_ eq "$storage->{pool}/vm-$args->{vmid}-cloudinit" } map { $_->{dataset} } @listed;
-    return $found;
+    my ($dataset) = grep { $_ eq "$storage->{pool}/vm-$vmid-cloudinit" } map { $_->{dataset} } @listed or return;
+    my $read_size = sub {
+        my $size = command('zfs', ['get', '-Hp', '-o', 'value', 'volsize', $dataset], { wait => 30 });
+        fault('unavailable', $what, 'zfs said: ' . failure_reason($size), 'check zpool status') if !ok($size);
+        return bytes_number($size->{out} =~ s/\s+\z//rx);
+    };
+    return { volid => "$storage->{id}:vm-$vmid-cloudinit", read_size => $read_size, removal => ['zfs', 'destroy', '-r', $dataset] };
+}
+
+sub drive_on_other_storage {
+    my ($vmid, $id) = @_;
+    my $path = "/nodes/$NODE/storage/$id/content";
+    my $rows = json_output_of('pvesh', ['get', $path, '--vmid', $vmid, qw(--content images --output-format json)], { wait => 30 });
+    unreadable('pvesh printed no list of disks') if ref $rows ne 'ARRAY' || grep { ref ne 'HASH' } @{$rows};
+    for my $row (@{$rows}) {
+        my ($volid) = ($row->{volid} // '') =~ m{\A(\Q$id\E:(?:$vmid/)?vm-$vmid-cloudinit(?:[.][a-z0-9]+)?)\z}x or next;
+        return { volid => $volid, read_size => sub { bytes_number($row->{size}) }, removal => ['pvesh', 'delete', "$path/$volid"] };
+    }
+    return;
+}
+
+# The caller names no volume: only the name that Proxmox keeps for this drive can be deleted. On a shared storage, that
+# would be the drive which the VM uses.
+sub old_drive {
+    my ($what, $args) = @_;
+    my ($vmid, $id) = @{$args}{qw(vmid storage)};
+    my $storage = known_storages()->{$id};
+    return scalar drive_on_zfs($what, $vmid, { %{$storage}, id => $id }) if is_zfs_here($storage);
+    my $is_local = $storage && $storage->{here} && !is_shared($storage) && $storage->{type} =~ /\A(?:lvmthin|lvm|dir|btrfs)\z/x;
+    fault('forbidden', $what, "$id is no local storage of this node", 'delete it with pvesm free') if !$is_local;
+    return scalar drive_on_other_storage($vmid, $id);
 }
 
 sub must_be_left_behind {
@@ -48,23 +76,19 @@ sub must_be_left_behind {
 sub cloud_init_remove {
     my ($args) = @_;
     my $vmid = $args->{vmid};
-    my $volid = "$args->{storage}:vm-$vmid-cloudinit";
-    my ($what, $next) = ("$volid was not deleted", "check it on the node: pvesm list $args->{storage} --vmid $vmid");
-    my $dataset = cloud_init_dataset($what, $args) // return { vmid => $vmid, changed => false(), evidence => 'it is not on this node' };
-    my $size = command('zfs', ['get', '-Hp', '-o', 'value', 'volsize', $dataset], { wait => 30 });
-    fault('unavailable', $what, 'zfs said: ' . failure_reason($size), $next) if !ok($size);
-    fault('forbidden', $what, 'it does not have the size of a cloud-init drive', $next) if (bytes_number($size->{out} =~ s/\s+\z//rx) // 0) != $CLOUD_INIT_BYTES;
-    must_be_left_behind($what, $vmid, $volid, $next);
-    # Tools such as sanoid make snapshots of this drive too. ZFS still refuses one that is open, held or cloned.
-    my @destroy = ('destroy', '-r', $dataset);
-    my $result = $DRY_RUN ? record_dry_run('zfs', \@destroy) : command('zfs', \@destroy, { wait => 45 });
-    fault($result->{late} ? 'in-doubt' : 'refused', $what, 'zfs said: ' . failure_reason($result), $next) if !ok($result);
+    my ($what, $next) = ("$args->{storage}:vm-$vmid-cloudinit was not deleted", "check it on the node: pvesm list $args->{storage} --vmid $vmid");
+    my $drive = old_drive($what, $args) // return { vmid => $vmid, changed => false(), evidence => 'it is not on this node' };
+    fault('forbidden', $what, 'it does not have the size of a cloud-init drive', $next) if ($drive->{read_size}->() // 0) != $CLOUD_INIT_BYTES;
+    must_be_left_behind($what, $vmid, $drive->{volid}, $next);
+    my ($program, @arguments) = @{ $drive->{removal} };
+    my $result = $DRY_RUN ? record_dry_run($program, \@arguments) : command($program, \@arguments, { wait => 45 });
+    fault($result->{late} ? 'in-doubt' : 'refused', $what, "$program said: " . failure_reason($result), $next) if !ok($result);
     return { vmid => $vmid, changed => true(), evidence => 'it was deleted' };
 }
 
 sub cloud_init_remove_probe {
     my ($args) = @_;
-    return { state => 'absent', evidence => 'it is still there' } if defined cloud_init_dataset('nothing was read', $args);
+    return { state => 'absent', evidence => 'it is still there' } if defined old_drive('nothing was read', $args);
     return { state => 'already', evidence => 'it is not on this node' };
 }
 

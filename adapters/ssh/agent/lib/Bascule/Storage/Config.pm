@@ -51,7 +51,8 @@ sub known_storages {
 sub is_shared {
     my ($storage) = @_;
     return 0 if !$storage;
-    return ($storage->{shared} // '0') ne '0' || $storage->{type} =~ /\A(?:nfs|cifs|glusterfs|rbd|cephfs|iscsi|iscsidirect|zfs|drbd)\z/x;
+    return 1 if $storage->{type} =~ /\A(?:nfs|cifs|glusterfs|rbd|cephfs|iscsi|iscsidirect|zfs|drbd)\z/x;
+    return ($storage->{shared} // '0') ne '0';
 }
 
 # Returns the storages of these types that this node uses, sorted by id.
