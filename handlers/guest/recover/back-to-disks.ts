@@ -111,7 +111,7 @@ export async function planBackToDisks(
     return {
       refusal: what,
       target: guestTarget(guest, { identity: guest.mac }),
-      title: `Start ${label} on ${to}, which has its disks`,
+      title: `Start ${label} with the disks on ${to}`,
       intent: {
         from,
         to,

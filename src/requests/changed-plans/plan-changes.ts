@@ -1,4 +1,3 @@
-import { canonicalJson } from '../../core/basics/json.ts';
 import type { ChangedGuest } from '../../core/changes/change.ts';
 import type { ChangeCommand, PlanPreview } from '../../core/commands/command.ts';
 import { membersOfPlan } from '../../core/plans/members.ts';
@@ -76,12 +75,18 @@ function intentPhrases({ intent }: Plan): readonly string[] {
     if (value === undefined) return [];
     // This tells a snapshot from a later one of the same name, and nobody can read it as a number.
     if (name === 'at' && typeof value === 'number') return [`the one of ${formatIsoDateTime(value * 1000, 'UTC')} UTC`];
-    const text = typeof value === 'string' ? value : canonicalJson(value);
     const words = name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
     if (typeof value === 'boolean') return [value ? words : `not ${words}`];
-    if (text.length > MAX_VALUE_LENGTH) return [];
+    const text = plainValue(value);
+    if (!text || text.length > MAX_VALUE_LENGTH) return [];
     return [`${words} ${text}`];
   });
+}
+
+/** A record has no form that people would read, so the steps have to tell its change. */
+function plainValue(value: unknown): string | undefined {
+  const parts: readonly unknown[] = Array.isArray(value) ? value : [value];
+  return parts.some((part) => typeof part === 'object') ? undefined : parts.join(', ');
 }
 
 const stepPhrases = ({ steps }: Plan): readonly string[] => steps.map(({ says }) => says);

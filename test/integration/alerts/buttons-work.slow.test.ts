@@ -139,7 +139,7 @@ test.each([
   if (node === 'ovh2') await world.simulator.plug('ovh2');
   await goesOn(80);
   await world.oscar.clicks(`Start 103 on ${node}`);
-  expect(await world.oscar.reads('which has its disks')).toMatch(age);
+  expect(await world.oscar.reads('with the disks on')).toMatch(age);
   await approve('ct recover');
   expect(world.guest(103)).toMatchObject({ node, running: true });
 });

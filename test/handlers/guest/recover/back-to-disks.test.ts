@@ -23,7 +23,7 @@ function recover(more: Partial<FakeWorld> = {}, versionWithoutHa?: string) {
 test('recover starts a guest that HA has put on a node without its disks where they are, and needs no seen:', async () => {
   const { title, steps, observations, risks } = await recover();
   expect(risks.map(({ code }) => code)).not.toContain('ha-no-disks');
-  expect(title).toBe('Start CT 110 metabase on ovh3, which has its disks');
+  expect(title).toBe('Start CT 110 metabase with the disks on ovh3');
   expect(observations).toMatchObject([{ value: 'the disks themselves, not a replica' }]);
   expect(steps.map(({ call }) => call)).toMatchObject([
     { params: { state: 'disabled' } },

@@ -43,7 +43,8 @@ test.each<[string, Partial<Plan>, Partial<Plan>, string[]]>([
   ['a fact', withCard({}), withCard({ facts: [{ label: 'Node', value: 'ovh2' }] }), ['new: Node: ovh2']],
   ['a switch', { intent: { startsNow: true } }, { intent: { startsNow: false } }, ['not starts now instead of starts now']],
   ['a snapshot that was made again', { intent: { at: 1799744653 } }, { intent: { at: 1799744999 } }, ['the one of 2027-01-12 09:09:59 UTC instead of the one of 2027-01-12 09:04:13 UTC']],
-  ['a text and a list', {}, { intent: { node: 'ovh2', tags: ['a'] } }, ['new: node ovh2', 'new: tags ["a"]']],
+  ['a text and a list', {}, { intent: { node: 'ovh2', tags: ['a', 'b'] } }, ['new: node ovh2', 'new: tags a, b']],
+  ['a record and an empty list', {}, { intent: { copy: { at: 1 }, tags: [] } }, []],
   ['long values', {}, { intent: { a: 'x'.repeat(60), b: 'x'.repeat(61) } }, [`new: a ${'x'.repeat(60)}`]],
   ['the intent of a plan from an earlier version', { guests: undefined }, { intent: { n: 1 } }, []],
 ])('a change of %s', (_, old, now, lines) => {
