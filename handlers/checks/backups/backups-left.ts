@@ -1,3 +1,4 @@
+import { isOwnBackup } from '../../../src/core/backups/backup-owner.ts';
 import { maxBackupAge } from '../../../src/core/backups/backup-verdict.ts';
 import { keepsItsBackup } from '../../../src/core/backups/kept-backups.ts';
 import { backupShortfalls, type Shortfall } from '../../../src/core/backups/shortfalls.ts';
@@ -147,7 +148,9 @@ async function judgeLastBackup(guest: GuestDetail, destroys: boolean, context: C
 
 /** People would rely on this backup if they knew of no test. */
 const newestButForTests = (backups: readonly Backup[]): Backup | undefined =>
-  newestUsableBackup(backups.map((backup) => ({ ...backup, hasFailedTest: undefined })));
+  backups
+    .filter((backup) => isUsableBackup(backup) || (backup.hasFailedTest && isOwnBackup(backup)))
+    .toSorted((a, b) => b.at - a.at)[0];
 
 /** The backup that the card of the approved plan named. A newer one is as good, but an older one is not. */
 function namedBackup({ vmid }: Guest, { previous }: CheckContext): BackupClaim | undefined {
@@ -216,8 +219,10 @@ async function judgeOtherBackups(
     };
   }
   const risks = [...losses.map(after('The best remaining backup has a problem.')), ...untrusted];
-  if (others.every(({ at }) => at < deleted.at))
-    risks.push({ code: 'newest-backup', says: 'This is the guest’s newest backup.' });
+  if (others.every(({ at }) => at < deleted.at)) {
+    const apart = backup && backup.at > deleted.at ? ' that has not failed a test' : '';
+    risks.push({ code: 'newest-backup', says: `This is the guest’s newest backup${apart}.` });
+  }
   const storages = others.map(({ storage }) => storage);
   return { risks, observations: await excludedPathFacts(detail, storages, context) };
 }

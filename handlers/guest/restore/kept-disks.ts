@@ -23,6 +23,14 @@ export function disksDeletedByRestore(guest: GuestDetail, archived: ArchivedGues
 export const isLeftOutVmDisk = ({ type }: GuestDetail, volume: Volume): boolean =>
   type === 'qemu' && volume.notBackedUp === true && volume.storage !== undefined && isAttachedDisk(volume);
 
+/** The shutdown applies a pending `backup=0`, so the safety backup and the restore meet the VM with it. */
+export function withPendingBackupFlags(guest: GuestDetail): GuestDetail {
+  if (guest.type !== 'qemu' || !guest.next) return guest;
+  const pending = guest.next.volumes;
+  const atNextStart = (disk: Volume) => pending.find(({ key, volid }) => key === disk.key && volid === disk.volid);
+  return { ...guest, volumes: guest.volumes.map((disk) => atNextStart(disk) ?? disk) };
+}
+
 export function assertLeftOutDisksStay(guest: GuestDetail, archived: ArchivedGuest): void {
   const lost = disksDeletedByRestore(guest, archived).filter((disk) => isLeftOutVmDisk(guest, disk));
   if (lost.length === 0) return;
@@ -54,7 +62,10 @@ async function readLeftOutLines(guest: GuestDetail, lostDisks: readonly Volume[]
   const disks = guest.volumes.filter((disk) => isLeftOutVmDisk(guest, disk) && !lostDisks.includes(disk));
   if (disks.length === 0) return [];
   const settings = await everything.settings(guest);
-  return disks.map(({ key, volid }) => ({ key, line: settings.get(key)?.now ?? `${volid},backup=0` }));
+  return disks.map(({ key, volid }) => {
+    const { now, next } = settings.get(key) ?? {};
+    return { key, line: [next, now].find((line) => line && volidOfLine(line) === volid) ?? `${volid},backup=0` };
+  });
 }
 
 const MAX_EARLIER_RESTORES = 200;

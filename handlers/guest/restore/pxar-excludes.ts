@@ -153,12 +153,13 @@ type Pattern = readonly string[];
  * lines with `!` bring nothing back: a pattern may match more here than in a backup, but never less.
  */
 export function parsePatterns(text: string): Pattern[] {
-  const lines = text.split('\n').map((line) => line.trim());
+  // The node sends a carriage return, like any byte that is no text, as an escape.
+  const lines = text.split(/\n|\\x0d/).map((line) => line.trim());
   return lines
     .filter((line) => line !== '' && !line.startsWith('#') && !line.startsWith('!'))
     .map((line) => (line.startsWith('/') ? line : `/**/${line}`))
     .map((line) => (line.length > 1 && line.endsWith('/') ? line.slice(0, -1) : line))
-    .map((line) => line.replace(/(?:\/\*\*)+\//g, '*/').split(/[*?]|\[[^\]]{1,99}\]|\\./));
+    .map((line) => line.replace(/(?:\/\*\*)+\//g, '*/').split(/[*?]|\[[^\]]{1,99}\]|\\x[0-9a-f]{2}|\\./));
 }
 
 /** `path` begins with a slash, at the folder of the pattern's file. */

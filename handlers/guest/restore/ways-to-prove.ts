@@ -9,14 +9,15 @@ import { aside, cardText, commandText } from '../../../src/core/text/card-text.t
  */
 export function waysToProve(
   { type, vmid }: Pick<Guest, 'type' | 'vmid'>,
-  { volid }: Pick<Backup, 'volid'>,
+  { failedToUnpack, volid }: Pick<Backup, 'failedToUnpack' | 'volid'>,
 ): { readonly next: CardText; readonly offers: readonly CommandOffer[] } {
   const options = { vmid: String(vmid), from: volid };
   const test = { label: 'Test backup first', command: 'backup test', options: { ...options, before: 'overwrite' } };
   const copy = { label: 'Restore as a copy', command: `${GUEST_NOUN[type]} restore`, options };
-  const always = /:backup\/(ct|vm)\//.test(volid)
-    ? 'verify the backup on the Backup Server, which needs no room, and ask again'
-    : 'choose another backup with from:';
+  const always =
+    /:backup\/(ct|vm)\//.test(volid) && !failedToUnpack
+      ? 'verify the backup on the Backup Server, which needs no room, and ask again'
+      : 'choose another backup with from:';
   const orTest = aside`. Or test it: ${commandText(test.command, test.options)}`;
   const orCopy = aside`. Or restore a copy: ${commandText(copy.command, copy.options)}`;
   return { next: cardText`${always}${orTest}${orCopy}`, offers: [test, copy] };

@@ -43,7 +43,8 @@ test.each<Row>([
   ['a destroy, which then counts on yesterday’s backup', destroy(), [warns(NAMES_BOTH), risk('no-recent-backup', null, /34 h|1 d/), fact(/34 h|1 d/)], NEWEST_FAILED],
   ['a destroy with a last backup, which may fail alike', destroy(), [warns(new RegExp(`new backup has passed no test.*FAILED.*${nth(1).volid}`))], NEWEST_FAILED, BACKS_UP_FIRST],
   ['a destroy with a last backup, where only an older one has failed', destroy(), NOTHING, tested({ olderFailures: [failed(2)] }), BACKS_UP_FIRST],
-  ['the deletion of the one that has passed', deletes(1), [warns(/newest backup that is left.*has FAILED/), risk('newest-backup', null, /newest/)], NEWEST_FAILED],
+  ['the deletion of the one that has passed', deletes(1), [warns(/newest backup that is left.*has FAILED/), risk('newest-backup', null, /that has not failed a test/)], NEWEST_FAILED],
+  ['the same where the newest has failed to unpack', deletes(1), [warns(/newest backup that is left.*has FAILED/), risk('newest-backup', null, /newest/)], NEWEST_FAILED, world({ backups: [{ ...nth(0), failedToUnpack: true }, nth(1), nth(2)] })],
   ['the deletion of the only other one', deletes(1), [risk('last-backup', null, /No other usable/), warns(/has FAILED/)], NEWEST_FAILED, world({ backups: [nth(0), nth(1)] })],
   ['the deletion of the one that has failed', deletes(0), [risk('newest-backup', null, /newest/)], NEWEST_FAILED],
 ])('%s', (_, change, expected, ...given) =>

@@ -1,8 +1,21 @@
 import { expect, test } from 'vitest';
-import { assertLeftOutDisksStay, findKeptDisks } from '../../../../handlers/guest/restore/kept-disks.ts';
+import {
+  assertLeftOutDisksStay,
+  findKeptDisks,
+  withPendingBackupFlags,
+} from '../../../../handlers/guest/restore/kept-disks.ts';
 import { parseArchivedConfig } from '../../../../src/core/pve/archived-guest.ts';
+import { parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
 import { orRefusal } from '../../../support/commands/outcomes.ts';
-import { answering, contextOf, disks, failure, type Given, scenarioWith } from '../../../support/commands/scenario.ts';
+import {
+  answering,
+  contextOf,
+  disks,
+  failure,
+  type Given,
+  guest,
+  scenarioWith,
+} from '../../../support/commands/scenario.ts';
 
 const SYSTEM = 'tank:vm-200-disk-0,size=8G';
 const DATA = 'tank:vm-200-disk-1,backup=0,serial=data,size=900G';
@@ -33,6 +46,7 @@ test.each<[string, string, unknown, ...Given[]]>([
   ['refuses a backup that holds its key', 'scsi1: tank:vm-200-disk-1,size=8G', 'refused', withData()],
   ['stays unattached if the backup has a CD drive there', 'scsi1: none,media=cdrom', [{ ...KEPT[0], isKeyTaken: true }], withData()],
   ['is not deleted if it has another number', 'scsi1: tank:vm-200-disk-1,size=8G', [{ key: 'scsi1', line: 'tank:vm-300-disk-0,backup=0', isKeyTaken: true }], withData('tank:vm-300-disk-0,backup=0')],
+  ['counts while that setting is pending', 'scsi1: tank:vm-200-disk-1,size=8G', 'refused', withData('tank:vm-200-disk-1'), guest(200, { next: parseGuestSetup({ scsi0: SYSTEM, scsi1: DATA }) })],
   ['is remembered after a failed restore', '', KEPT, emptiedBy({}), isThere],
   ['also while its storage does not answer', '', KEPT, emptiedBy({}), answering({ contents: async () => failure() })],
   ['but not once it is deleted', '', [], emptiedBy({}), listed()],
@@ -41,7 +55,7 @@ test.each<[string, string, unknown, ...Given[]]>([
   ['nor from another VM’s', '', [], emptiedBy({ plan: { ...EARLIER, target: { vmid: 201 } } }), isThere],
 ])('a VM’s disk with backup=0 %s', async (_, inBackup, expected, ...given) => {
   const context = contextOf(scenarioWith(...given));
-  const vm = await context.reader.guestDetail(await context.reader.findGuest('200'));
+  const vm = withPendingBackupFlags(await context.reader.guestDetail(await context.reader.findGuest('200')));
   const archived = parseArchivedConfig(`scsi0: ${SYSTEM}\n${inBackup}\n`);
   const find = async () => {
     assertLeftOutDisksStay(vm, archived);

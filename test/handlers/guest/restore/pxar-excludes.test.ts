@@ -15,6 +15,8 @@ test.each([
   ['**/tmp', '/tmp', true],
   ['/db-[0-9]?', '/db-12', true],
   ['/ab*ba', '/aba', false],
+  ['raw\\x0d\n', '/a/raw', true],
+  ['caf\\xc3\\xa9', '/café', true],
   ['# cache', '/# cache', false],
   ['!keep', '/keep', false],
 ])('the line %s and the path %s match: %s', (line, path, matches) => {
