@@ -37,5 +37,5 @@ export function findLostNodes(open: readonly Incident[], now: number): LostNode[
 /** Returns the times at which the node was certainly up, in epoch seconds. */
 function signsOfLife({ kind, startedAt, endedAt, facts }: News): readonly number[] {
   if (!hasTrait(kind, 'nodeAway') && !isKind(kind, 'node-back', 'node-unreachable-brief')) return [];
-  return [startedAt, endedAt, facts?.up].filter((time) => typeof time === 'number');
+  return [startedAt, endedAt, facts?.up, facts?.ranUntil].filter((time) => typeof time === 'number');
 }

@@ -59,6 +59,8 @@ type OutageFacts = {
 
 type NodeFacts = OutageFacts & {
   up?: number;
+  /** Its last answer from the other side of a split. Until then its guests ran, whatever this side made of it. */
+  ranUntil?: number;
   /** The node had rejoined by then. It is set where that is before the end of its alert. */
   backBy?: number;
   /** The guests that HA does not start elsewhere. It is `true` where the news' own guests are meant. */

@@ -101,6 +101,7 @@ function outageFacts(
   if (recovered) facts.recovered = recovered;
   if (fencedAt !== undefined) facts.fencedAt = fencedAt;
   if (up !== undefined) facts.up = up;
+  if (outage.wasSplitOff && node.answeredAt !== undefined) facts.ranUntil = node.answeredAt;
   if (kind === 'node-maintenance') {
     facts.evacuated = Object.values(node.evacuated ?? {}).map((guest) => ({ guest }));
   }

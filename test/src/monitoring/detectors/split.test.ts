@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { lastOutageOfNode } from '../../../../src/incidents/outage.ts';
 import { alertStateOf } from '../alert-state.ts';
 import { PlainDetectorDriver } from '../detector-driver.ts';
 import { NOW } from '../sample-resources.ts';
@@ -12,7 +13,7 @@ const status = (online: readonly string[], quorate = 1) => [
 /** What the other node does in one poll. With `swapped`, pve2 is the one that is polled. */
 type Poll = 'joined' | 'apart' | 'swapped' | 'silent' | 'no quorum';
 
-function play(polls: readonly Poll[]): string[] {
+function newsOf(polls: readonly Poll[]) {
   const driver = new PlainDetectorDriver();
   for (const [index, poll] of (['joined', ...polls] as const).entries()) {
     const at = NOW + index * 20;
@@ -23,7 +24,13 @@ function play(polls: readonly Poll[]): string[] {
     else if (poll !== 'joined') driver.sees('/cluster/status', status([other]), at, { ...asked, hasOwnQuorum: true });
     driver.sees('/cluster/status', status(poll === 'joined' ? NODES : [polled]), at, { via: polled });
   }
-  const loud = driver.news.filter(({ kind, severity }) => /^cluster-/.test(kind) || /warning|critical/.test(severity));
+  return driver.news;
+}
+
+function play(polls: readonly Poll[]): string[] {
+  const loud = newsOf(polls).filter(
+    ({ kind, severity }) => /^cluster-/.test(kind) || /warning|critical/.test(severity),
+  );
   return [...new Set(loud.map((news) => `${news.kind} ${news.phase === 'ends' ? alertStateOf(news) : news.phase}`))];
 }
 
@@ -40,4 +47,9 @@ test.each<[string, Poll[], string[]]>([
   ['is not taken for a node that is simply off', ['silent', 'silent'], ['node-lost opens']],
 ])('a split %s', (_name, polls, expected) => {
   expect(play(polls)).toEqual(expected);
+});
+
+test('a node that is switched off during a split was alive until its last answer, and not only until the cut', () => {
+  const news = newsOf(['apart', 'apart', 'apart', 'apart', 'silent', 'silent', 'silent']);
+  expect(lastOutageOfNode(news.filter(({ node }) => node === 'pve2'))).toEqual({ aliveAt: NOW + 4 * 20 });
 });
