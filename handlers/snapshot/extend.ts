@@ -3,7 +3,7 @@ import { refusingAs, throwRefusal } from '../../src/core/failure.ts';
 import { SET_SNAPSHOT_END, setSnapshotEndStep } from '../../src/core/operations/snapshots.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { endOfSnapshot } from '../../src/core/pve/snapshot-end.ts';
-import { formatDateAndTime } from '../../src/core/text/format.ts';
+import { formatDateSeenFrom } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { findSnapshot } from '../guest/snapshots.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
@@ -58,8 +58,12 @@ async function plan(
     const end = endOfSnapshot(snapshot);
     // Otherwise the right to take a snapshot would be enough to have somebody else's deleted.
     if (end === undefined)
-      return throwRefusal('conflict', { why: 'It was given no end', next: 'nothing to do', needless: true });
-    const soFar = formatDateAndTime(end, zone);
+      return throwRefusal('conflict', {
+        why: 'It was given no end',
+        next: 'nothing: it stays until somebody deletes it. Only a new snapshot can be given an end',
+        needless: true,
+      });
+    const soFar = formatDateSeenFrom(end, clock.now(), zone);
     if (period && endFromNow(period, clock.now()) <= end) {
       const next = 'choose a later end: for: counts from now';
       throwRefusal('conflict', { why: `It is already kept until ${soFar}`, next, needless: true });

@@ -1,4 +1,5 @@
 import { describeLostChunks } from '../../../src/core/backups/usable-backups.ts';
+import type { Fact } from '../../../src/core/chat/card.ts';
 import type { GuestDetail, Volume } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { throwRefusal, unlessFailed } from '../../../src/core/failure.ts';
@@ -12,6 +13,7 @@ import { clusterForNotes } from '../../backup/inventory/owners.ts';
 import { volumesNotBackedUp } from '../backups.ts';
 import { volumesDeletedWithGuest } from '../own-disks.ts';
 import { assertNoExcludedData } from '../restore/excluded-folders.ts';
+import { searchPxarExcludes } from '../restore/pxar-excludes.ts';
 import { prefetchForSafetyBackup } from '../restore/safety-backup.ts';
 import { chooseSafetyStorage } from '../restore/safety-storage.ts';
 
@@ -20,6 +22,8 @@ import { chooseSafetyStorage } from '../restore/safety-storage.ts';
 export interface LastBackup {
   readonly storage: string;
   readonly guards: readonly PlanGuard[];
+  /** What the backup may lack. */
+  readonly doubts: readonly Fact[];
   readonly step: PlannedStep;
   /** Each step that deletes something must have it. */
   readonly gate: NonNullable<PlannedStep['gate']>;
@@ -45,7 +49,7 @@ export async function planLastBackup(
   const idleGuard = await assertNoBackupRuns(guest.node, context);
   const jobs = allJobs.filter((job) => backupJobIncludes(job, guest));
   const request = { guest, disks, jobs, approved, orElse: WITHOUT_BACKUP };
-  const { id: storage, guards, isDoubtful } = await chooseSafetyStorage(request, context);
+  const { id: storage, guards, isDoubtful, isBackupServer } = await chooseSafetyStorage(request, context);
   if (isDoubtful)
     throwRefusal('conflict', {
       why: `${describeLostChunks(storage)} The last backup could reuse damaged chunks`,
@@ -56,6 +60,7 @@ export async function planLastBackup(
   return {
     storage,
     guards: [idleGuard, ...guards],
+    doubts: isBackupServer ? await searchPxarExcludes(guest, context, 'last backup') : [],
     step: lastBackupStep(guest, { storage, compress, cluster }, keys),
     gate: lastBackupGate(guest, storage, guest.volumes.map(({ volid }) => volid).sort()),
   };

@@ -17,7 +17,10 @@ import { within } from '../../../src/core/waiting/within.ts';
  * file may be anywhere, so the container's disks are listed for a short time.
  */
 
-export const MAY_LACK = 'The safety backup may lack';
+type BackupName = 'safety backup' | 'last backup';
+
+const mayLack = (backup: BackupName) => `The ${backup} may lack`;
+export const MAY_LACK = mayLack('safety backup');
 
 const FILE_NAME = '.pxarexclude';
 const SEARCH_SECONDS = 5;
@@ -25,10 +28,14 @@ const FOLDERS_AT_ONCE = 4;
 const MAX_NAMED = 3;
 
 /** Refuses if such a file is seen to exclude data. Resolves a doubt for the plan if the search could not finish. */
-export async function searchPxarExcludes(guest: GuestDetail, { nodes }: Pick<PlanContext, 'nodes'>): Promise<Fact[]> {
+export async function searchPxarExcludes(
+  guest: GuestDetail,
+  { nodes }: Pick<PlanContext, 'nodes'>,
+  backup: BackupName = 'safety backup',
+): Promise<Fact[]> {
   if (guest.type !== 'lxc') return [];
   const doubt = (why: string): Fact[] => [
-    { label: MAY_LACK, value: `what ${FILE_NAME} files leave out, since ${why}`, stands: 'among-dangers' },
+    { label: mayLack(backup), value: `what ${FILE_NAME} files leave out, since ${why}`, stands: 'among-dangers' },
   ];
   if (!nodes.has(guest.node)) return doubt('the bot cannot search for them without SSH');
   const search = new Search(guest, nodes);
@@ -37,7 +44,7 @@ export async function searchPxarExcludes(guest: GuestDetail, { nodes }: Pick<Pla
     outsideDeadline(() => search.run()),
   );
   const { excluded, gap } = search.stop();
-  if (excluded.length > 0) refuse(guest, excluded);
+  if (excluded.length > 0) refuse(guest, excluded, backup);
   if (gap !== undefined) return doubt(`the search for them failed: ${gap}`);
   return hasEnded ? [] : doubt(`the search for them took over ${SEARCH_SECONDS} s`);
 }
@@ -48,10 +55,10 @@ interface Excluded {
   readonly by: string;
 }
 
-function refuse({ node, vmid }: GuestDetail, excluded: readonly Excluded[]): never {
+function refuse({ node, vmid }: GuestDetail, excluded: readonly Excluded[], backup: BackupName): never {
   const list = (paths: readonly string[]) => quoted(listAtMost(paths.toSorted(), MAX_NAMED));
   return throwRefusal('conflict', {
-    why: cardText`A ${FILE_NAME} file keeps ${list(excluded.map(({ path }) => path))} out of the safety backup, and Proxmox would delete that`,
+    why: cardText`A ${FILE_NAME} file keeps ${list(excluded.map(({ path }) => path))} out of the ${backup}, and Proxmox would delete that`,
     next: cardText`rename ${list(excluded.map(({ by }) => by))} in the container, and ask again. If it does not run, ${asCode(`pct mount ${vmid}`)} on ${node} shows its files`,
   });
 }

@@ -2,7 +2,7 @@ import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { parseStamp } from '../../../src/core/plans/placeholders.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
-import { formatDateAndTime } from '../../../src/core/text/format.ts';
+import { formatDateSeenFrom } from '../../../src/core/text/format.ts';
 import { type Period, type PeriodOptions, readPeriod } from '../../options/period.ts';
 
 /** A plan has these only if its snapshot gets an end: `until` if that was typed, and otherwise `seconds`. */
@@ -28,5 +28,5 @@ export function plannedEnd({ seconds, until }: EndIntent, { approvedAt }: RunRec
 export function describePlannedEnd(intent: EndIntent, run: RunRecord): string {
   const end = plannedEnd(intent, run);
   if (intent.zone === undefined) return 'It stays until somebody deletes it.';
-  return `Bascule deletes it after ${end === undefined ? 'its end' : formatDateAndTime(end, intent.zone)}.`;
+  return `Bascule deletes it after ${end === undefined ? 'its end' : formatDateSeenFrom(end, run.approvedAt ?? end, intent.zone)}.`;
 }

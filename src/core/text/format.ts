@@ -125,8 +125,8 @@ export function formatDayNear(at: number, now: number, zone: string): string {
   return formatDateSeenFrom(at, now, zone);
 }
 
-/** An old date has its year, since last year's `Wed 10 Feb` reads as a few days ago. */
-function formatDateSeenFrom(at: number, now: number, zone: string): string {
+/** A distant date has its year, since last year's `Wed 10 Feb` reads as a few days ago. */
+export function formatDateSeenFrom(at: number, now: number, zone: string): string {
   const isOld = Math.abs(at - now) > toMs(180 * DAY);
   return isOld ? formatInZone(at, zone, 'ccc d LLL yyyy HH:mm') : formatDateAndTime(at, zone);
 }

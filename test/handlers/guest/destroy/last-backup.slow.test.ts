@@ -1,3 +1,4 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { MINUTE, toMs } from '../../../../src/core/basics/time-units.ts';
 import type { World } from '../../../support/fakes/bot-world.ts';
@@ -11,6 +12,7 @@ async function destroyingWhileVerified(): Promise<World> {
   cluster.state.backupJobs.clear();
   backups.add(115, { storage: 'pbs' });
   await world.alice.says('destroy 115 backup:yes');
+  await world.alice.reads('The last backup may lack', 'without SSH');
   await world.alice.confirms('115');
   await world.oscar.clicks('Approve', 'DESTROY CT 115');
   await world.alice.reads('is not protected yet');
@@ -43,4 +45,16 @@ test('a guest stays if its last backup fails its verification', async () => {
   await world.becomes('failed', 'ct destroy');
   await world.alice.reads('not done', 'has FAILED its verification');
   expect(world.guest(115)).toBeDefined();
+});
+
+test('a container stays if its .pxarexclude keeps data out of the last backup', async () => {
+  const { alice, simulator } = await openTestWorld({ ssh: true, simulator: { pbs: true } });
+  simulator.world.state.backupJobs.clear();
+  simulator.backups.add(115, { storage: 'pbs' });
+  const srv = `${simulator.files(115)}/srv`;
+  mkdirSync(`${srv}/photos`, { recursive: true });
+  writeFileSync(`${srv}/photos/a.jpg`, 'the only copy');
+  writeFileSync(`${srv}/.pxarexclude`, '/photos\n');
+  await alice.says('destroy 115 backup:yes');
+  await alice.reads('was not destroyed', 'keeps /srv/photos out of the last backup');
 });
