@@ -6,9 +6,10 @@ import type { CtUser } from '../../../src/core/node-program/nodes.ts';
 import { ACCESS_SCHEDULES } from '../../../src/core/people/access-schedules.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { cardText, commandText, untyped } from '../../../src/core/text/card-text.ts';
-import { countOf, linesAtMost, listFirstNames } from '../../../src/core/text/format.ts';
+import { countOf, linesAtMost } from '../../../src/core/text/format.ts';
 import { guestPart } from '../../../src/core/text/parts.ts';
 import { type AccessFinding, toKnownFinding } from '../../ssh/grants/compare.ts';
+import { nameKeys } from '../../ssh/grants/key-lines.ts';
 import type { AccessMemory, AccessProblem, GuestCheck } from '../../ssh/grants/memories.ts';
 import { offersToMend } from '../../ssh/grants/mend.ts';
 import { perhapsRevokedLines } from '../../ssh/grants/perhaps-revoked.ts';
@@ -19,7 +20,6 @@ import type { Closing } from './judge.ts';
 
 const MAX_LINES = 8;
 const MAX_BUTTONS = 5;
-const MAX_KEYS = 3;
 
 const MEANINGS = {
   open: 'Access has ended, but may still work',
@@ -29,46 +29,45 @@ const MEANINGS = {
   unseen: 'Keys may not work',
 };
 
+type Wording = Omit<AccessProblem, 'showAt'>;
+
 const nameGuest = ({ vmid, type, name }: Guest) => ({ vmid, type, name });
 
 export async function problemOf(
   guest: Guest,
   findings: readonly AccessFinding[],
-  { showAt, whyNotClosed }: { readonly showAt: number; readonly whyNotClosed: string | undefined },
+  whyNotClosed: string | undefined,
   context: ScheduleContext,
-): Promise<AccessProblem> {
+): Promise<Wording> {
   const nameOf = await personNames(context);
   const meanings = Object.entries(MEANINGS).flatMap(([kind, meaning]) => {
     const people = findings.flatMap((found) => (found.kind === kind && (found.grant?.person ?? found.holder)) || []);
     return people.length > 0 ? `${meaning}: ${[...new Set(people)].map(nameOf).join(', ')}.` : [];
   });
-  const details = linesAtMost(
-    findings.map(({ says }) => `${says}.`),
-    MAX_LINES,
-  );
+  const details = findings.map(({ says }) => `${says}.`);
   const failure = whyNotClosed ? `The bot could not close it, and tries again: ${whyNotClosed}`.split('\n') : [];
   return {
-    showAt,
     guest: nameGuest(guest),
     headline: findings.some(({ kind }) => kind === 'open')
       ? 'Ended SSH access NOT closed'
       : 'SSH access NOT as granted',
     findings: findings.slice(0, MAX_LINES * MAX_LINES).map(toKnownFinding),
-    lines: [...meanings, ...details, ...failure, ...(await perhapsRevokedLines(findings, context))],
+    lines: [
+      ...meanings,
+      ...linesAtMost(details, MAX_LINES),
+      ...failure,
+      ...(await perhapsRevokedLines(findings, context)),
+    ],
     offers: (await offersToMend(findings, context)).slice(0, MAX_BUTTONS),
   };
 }
 
-export function unreadProblem(
-  guest: Guest,
-  why: string,
-  { showAt, hasEnd }: { showAt: number; hasEnd: boolean },
-): AccessProblem {
+export function unreadProblem(guest: Guest, why: string, hasEnd: boolean): Wording {
   const risk = hasEnd
     ? 'A grant has ended, but its sudo and keys that were added by hand may still work.'
     : 'If it was rolled back, restored or failed over, removed keys may work again.';
   const headline = hasEnd ? 'Ended SSH access NOT closed' : 'SSH access NOT checked after a start';
-  return { showAt, guest: nameGuest(guest), headline, findings: [], lines: [...why.split('\n'), risk], offers: [] };
+  return { guest: nameGuest(guest), headline, findings: [], lines: [...why.split('\n'), risk], offers: [] };
 }
 
 export async function showAlerts(memory: AccessMemory, context: ScheduleContext): Promise<void> {
@@ -111,16 +110,10 @@ export function describeClosings(
 ): Pick<Asked, 'cameBack' | 'disabled'> {
   const cameBack = closings.filter(({ by }) => by === ACCESS_SCHEDULES.afterStart).map(({ person }) => person);
   const disabled = closings.flatMap(({ user, locks }) => {
-    const keys = users.flatMap(({ name, keys: all }) =>
-      locks && name === user ? all.filter(({ ours }) => !ours) : [],
-    );
-    const names = listFirstNames(
-      keys.map((key) => key.comment || key.fingerprint || 'a line'),
-      MAX_KEYS,
-    );
-    return keys.length > 0
-      ? `The lock of ${user} also disables ${countOf(keys.length, 'key')} added by hand: ${names}.`
-      : [];
+    const account = locks ? users.find(({ name }) => name === user) : undefined;
+    const keys = account?.keys.filter(({ ours }) => !ours) ?? [];
+    if (keys.length === 0) return [];
+    return `The lock of ${user} also disables ${countOf(keys.length, 'key')} added by hand: ${nameKeys(keys)}.`;
   });
   return { cameBack: [...new Set(cameBack)], disabled };
 }

@@ -17,7 +17,7 @@ import { type AccessMemory, accessMemorySchema, type Closer, type GuestCheck } f
 import { describeClosings, postClosed, problemOf, showAlerts, unreadProblem } from './alert.ts';
 import { isPauseOver, nextPause, requestClosing, whyClosingFailed } from './closing.ts';
 import { hasStartedAnew, SAME_START_MS, startOf, whyDue } from './due.ts';
-import { type Closing, judgeGuest, type Verdict } from './judge.ts';
+import { type Closing, type GuestFacts, judgeGuest, type Verdict } from './judge.ts';
 import { type AccessRecords, readAccessRecords, readChanges } from './records.ts';
 
 /**
@@ -34,13 +34,9 @@ const PATIENCE_MS = toMs(5 * MINUTE);
 
 export async function closeEndedAccess(schedule: Closer, context: ScheduleContext): Promise<void> {
   const recalled = await context.recall(accessMemorySchema, ENDED);
-  if (recalled?.since === undefined && context.clock.check?.isInDoubt()) return;
-  const memory = {
-    seenUntil: 0,
-    guests: {},
-    ...structuredClone(recalled),
-    since: recalled?.since ?? context.clock.now(),
-  };
+  const { clock } = context;
+  if (recalled?.since === undefined && clock.check?.isInDoubt()) return;
+  const memory = { seenUntil: 0, guests: {}, ...structuredClone(recalled), since: recalled?.since ?? clock.now() };
   await new Round(schedule, memory, await readAccessRecords(context), context).run();
   await showAlerts(memory, context);
   // As in the store, what is undefined is left out.
@@ -56,11 +52,7 @@ interface Visit {
   readonly ends: readonly GrantPeriod[];
 }
 
-interface Read {
-  readonly users: readonly CtUser[];
-  readonly mac: string | undefined;
-  readonly cloudInitUser?: string | undefined;
-}
+type Read = Pick<GuestFacts, 'users' | 'cloudInitUser'> & Pick<GuestFacts['place'], 'mac'>;
 
 class Round {
   readonly #schedule: Closer;
@@ -85,6 +77,9 @@ class Round {
     const guests = this.#hasWork() ? await unlessFailed(() => this.#context.reader.guests()) : undefined;
     if (!guests) return;
     await this.#followAbsent(guests);
+    // Nobody logs in to a guest that has stopped before its alert was due, and its next start is checked.
+    for (const check of guests.flatMap(({ vmid, status }) => (status !== 'running' && this.#memory.guests[vmid]) || []))
+      if (check.problem && check.problem.showAt > this.#now) check.problem = undefined;
     const visits = await this.#choose(guests.filter(({ status }) => status === 'running'));
     if (visits.length === 0) return;
     const reads = await mapWithLimit(visits, ({ guest }) => attempt(() => this.#read(guest)));
@@ -97,9 +92,12 @@ class Round {
       const hasChanged = !isDeepStrictEqual(before.byVmid.get(vmid), this.#records.byVmid.get(vmid));
       if (hasChanged || this.#records.isBusy(vmid, visit.ends.length > 0)) return;
       await this.#conclude(visit, reads[index]!);
-      visit.check.verdict = this.#verdictOn(vmid, sightings?.get(vmid), visit.check);
-      this.#memory.guests[vmid] = visit.check;
+      this.#save(visit.guest, visit.check, sightings);
     });
+  }
+
+  #save({ vmid }: Guest, check: GuestCheck, sightings: ReadonlyMap<number, Sighting> | undefined): void {
+    this.#memory.guests[vmid] = { ...check, verdict: this.#verdictOn(vmid, sightings?.get(vmid), check) };
   }
 
   #hasWork(): boolean {
@@ -109,9 +107,7 @@ class Round {
     return [...this.#records.byVmid.keys()].some((vmid) => this.#endsIn(vmid).length > 0);
   }
 
-  #seenUntil(check: GuestCheck | undefined): number {
-    return check?.seenUntil ?? this.#memory.seenUntil;
-  }
+  #seenUntil = (check: GuestCheck | undefined): number => check?.seenUntil ?? this.#memory.seenUntil;
 
   /** The grants that have ended since the guest was last read, or whose record is still to be removed. */
   #endsIn(vmid: number): readonly GrantPeriod[] {
@@ -134,29 +130,18 @@ class Round {
       const ends = this.#endsIn(vmid).filter(({ grant }) => !guest || !mayBeGrantedGuest(guest, grant));
       const records = ends.filter(isRecorded).map(({ grant }) => grant);
       const isRemembered = !guest && (ends.length > 0 || check.start || check.owners || sightings?.has(vmid));
-      const isMine = records.length > 0 && this.#schedule !== AFTER_START;
-      if (records.length > 0 ? !isMine : !isRemembered) {
-        if (records.length === 0) delete check.absence;
-        continue;
-      }
+      if (records.length === 0 && !isRemembered) delete check.absence;
+      if (records.length > 0 ? this.#schedule === AFTER_START : !isRemembered) continue;
       if (check.absence && !isPauseOver(check.absence, this.#now) && this.#schedule !== NIGHTLY) continue;
       checks[vmid] = { ...check, absence: nextPause(check.absence, this.#now) };
       // Without the right to see a guest, Proxmox answers as if there were none.
       if (!guest && !(await isGuestDestroyed(vmid, this.#context))) continue;
-      await this.#removeRecords(records);
+      for (const grant of records) if (!this.#records.needsRecord(grant)) await this.#ask(grant, false);
       if (guest) continue;
       await nodes.sightings?.forget(vmid);
       // What a restore brings back under this number has come back, and is no end that was missed.
       if (this.#records.byVmid.has(vmid)) checks[vmid] = { seenUntil: this.#now, absence: checks[vmid].absence };
       else delete checks[vmid];
-    }
-  }
-
-  async #removeRecords(grants: readonly GrantPeriod['grant'][]): Promise<void> {
-    const records = this.#records;
-    for (const grant of grants) {
-      const waits = records.isAwaited(grant) || records.queuedIn(grant.vmid).get(grant.user) === 'revoke';
-      if (!waits && !records.isBusy(grant.vmid, true)) await this.#ask(grant, false);
     }
   }
 
@@ -178,24 +163,16 @@ class Round {
     // A VM that root has not allowed is not asked about again until its next start.
     for (const { guest, check } of forbidden) {
       const start = { node: guest.node, at: startOf(guest, this.#now), isChecked: true };
-      const rest = { ...check, start, isUnread: undefined, pause: nextPause(check.pause, this.#now) };
-      this.#memory.guests[guest.vmid] = {
-        ...rest,
-        verdict: this.#verdictOn(guest.vmid, sightings?.get(guest.vmid), rest),
-      };
+      Object.assign(check, { start, isUnread: undefined, pause: nextPause(check.pause, this.#now) });
+      this.#save(guest, check, sightings);
     }
     const isUrgent = ({ ends }: Visit) => this.#schedule === NIGHTLY || ends.some(isRecorded);
-    const inTurn = due
-      .filter((visit) => !forbidden.has(visit))
-      .sort((a, b) => (a.check.triedAt ?? 0) - (b.check.triedAt ?? 0));
+    const lastTry = ({ check }: Visit) => check.triedAt ?? 0;
+    const inTurn = due.filter((visit) => !forbidden.has(visit)).sort((a, b) => lastTry(a) - lastTry(b));
     return [...inTurn.filter(isUrgent), ...inTurn.filter((visit) => !isUrgent(visit)).slice(0, MAX_GUESTS)];
   }
 
-  async #visitOf(
-    guest: Guest,
-    sighting: Sighting | undefined,
-    changedAt: number | undefined,
-  ): Promise<Visit | undefined> {
+  async #visitOf(guest: Guest, sighting?: Sighting, changedAt?: number): Promise<Visit | undefined> {
     const { vmid, uptime = 0 } = guest;
     const check = { ...this.#memory.guests[vmid] };
     const ends = this.#endsIn(vmid).filter(({ grant }) => mayBeGrantedGuest(guest, grant));
@@ -219,11 +196,8 @@ class Round {
   /** Each node is asked once. */
   async #conditionsOn(node: string): Promise<string> {
     const { nodes, isReadOnly } = this.#context;
-    if (!this.#programs.has(node))
-      this.#programs.set(
-        node,
-        unlessFailed(async () => (await nodes.hello(node)).sha256),
-      );
+    const readHash = async () => (await nodes.hello(node)).sha256;
+    if (!this.#programs.has(node)) this.#programs.set(node, unlessFailed(readHash));
     return `${isReadOnly} ${await this.#programs.get(node)}`;
   }
 
@@ -268,7 +242,7 @@ class Round {
 
     const verdict = this.#judge(guest.vmid, read.value, check, hasStarted);
     check.start.isChecked = now - check.start.at >= 2 * SAME_START_MS;
-    if (check.isUnread && check.problem?.findings.length === 0) check.problem = undefined;
+    if (check.problem?.findings.length === 0) check.problem = undefined;
     Object.assign(check, { mac: read.value.mac, isUnread: undefined });
     check.owners = Object.keys(verdict.owners).length > 0 ? verdict.owners : undefined;
     if (!this.#isClockInDoubt) check.seenUntil = now;
@@ -277,18 +251,13 @@ class Round {
     if (verdict.findings.length === 0) check.problem = undefined;
     else if (!isUnderWay || !check.problem) {
       const showAt = Math.min(check.problem?.showAt ?? Number.POSITIVE_INFINITY, isUnderWay ? now + PATIENCE_MS : now);
-      check.problem = await problemOf(
-        guest,
-        verdict.findings,
-        { showAt, whyNotClosed: check.whyNotClosed },
-        this.#context,
-      );
+      check.problem = { ...(await problemOf(guest, verdict.findings, check.whyNotClosed, this.#context)), showAt };
     }
   }
 
   #noteUnread({ guest, check, ends }: Visit, why: string, hasStarted: boolean): void {
-    // A guest that never had a grant is not the bot's concern, and its node may forbid reading it.
-    const isOfConcern = this.#records.byVmid.has(guest.vmid) || check.problem !== undefined;
+    // The mere start of a guest that never had a grant is not the bot's concern, and its node may forbid reading it.
+    const isOfConcern = this.#records.byVmid.has(guest.vmid) || check.problem !== undefined || !hasStarted;
     const isBooting = toMs(guest.uptime ?? 0) < PATIENCE_MS;
     check.isUnread = isOfConcern || isBooting || undefined;
     if (!check.isUnread && check.start) check.start.isChecked = true;
@@ -297,7 +266,7 @@ class Round {
     // A removal that a person asked for has reported its own result.
     const hasEnd = ends.some(isRecorded);
     if (isOfConcern && (hasStarted || hasEnd))
-      check.problem ??= unreadProblem(guest, why, { showAt: this.#now + PATIENCE_MS, hasEnd });
+      check.problem ??= { ...unreadProblem(guest, why, hasEnd), showAt: this.#now + PATIENCE_MS };
   }
 
   async #readResult(guest: Guest, check: GuestCheck, { closings }: Verdict): Promise<void> {
@@ -316,16 +285,12 @@ class Round {
     const isNight = this.#schedule === NIGHTLY;
     const own = closings.filter(({ by }) => by === this.#schedule);
     if (own.length > 0 && (isNight || !hadTurn.includes(this.#schedule))) {
-      Object.assign(check, {
-        hadTurn: [...new Set([...hadTurn, this.#schedule])],
-        under: await this.#conditionsOn(guest.node),
-      });
+      check.hadTurn = [...new Set([...hadTurn, this.#schedule])];
+      check.under = await this.#conditionsOn(guest.node);
       const requests: string[] = [];
       for (const [person, ofPerson] of Map.groupBy(own, (closing) => closing.person)) {
-        const { request, refused } = await this.#ask(
-          { person, vmid: guest.vmid },
-          ofPerson.some(({ locks }) => locks),
-        );
+        const locks = ofPerson.some((closing) => closing.locks);
+        const { request, refused } = await this.#ask({ person, vmid: guest.vmid }, locks);
         if (request) requests.push(request.id);
         else check.whyNotClosed = refused;
       }

@@ -27,6 +27,11 @@ export async function readAccessRecords({ cluster, kept, requests }: ScheduleCon
   const byMarker = Map.groupBy(history, ({ grant }) => grantMarker(grant));
   const queued = Map.groupBy(held.queued, ({ grant }) => grant.vmid);
   const requested = Map.groupBy(held.requested, ({ vmid }) => vmid);
+  const queuedIn = (vmid: number) => new Map(queued.get(vmid)?.map(({ grant, kind }) => [grant.user, kind]));
+  function isGrantAwaited(grant: Grant): boolean {
+    const theirs = (requested.get(grant.vmid) ?? []).filter(({ person }) => person === grant.person);
+    return isAwaited({ grants: [], queued: queued.get(grant.vmid) ?? [], requested: theirs }, grant);
+  }
   return {
     firstGrantAt: history[0]?.fromMs,
     byVmid,
@@ -40,11 +45,13 @@ export async function readAccessRecords({ cluster, kept, requests }: ScheduleCon
       const marked = [...new Set(markers)].flatMap((marker) => byMarker.get(marker ?? '') ?? []);
       return [...new Set([...(byVmid.get(vmid) ?? []), ...marked])].sort((a, b) => order.get(a)! - order.get(b)!);
     },
-    queuedIn: (vmid: number) => new Map(queued.get(vmid)?.map(({ grant, kind }) => [grant.user, kind])),
-    isAwaited(grant: Grant): boolean {
-      const theirs = (requested.get(grant.vmid) ?? []).filter(({ person }) => person === grant.person);
-      return isAwaited({ grants: [], queued: queued.get(grant.vmid) ?? [], requested: theirs }, grant);
-    },
+    queuedIn,
+    isAwaited: isGrantAwaited,
+    /** An extension, a queued removal or a run still works with this record. */
+    needsRecord: (grant: Grant) =>
+      isGrantAwaited(grant) ||
+      queuedIn(grant.vmid).get(grant.user) === 'revoke' ||
+      accessLocks.has(guestLock(cluster, grant.vmid)),
     /** Nothing can be concluded while a run works on a guest. But only one that changes access puts an end off. */
     isBusy(vmid: number, hasEnd: boolean): boolean {
       const lock = guestLock(cluster, vmid);

@@ -1,3 +1,4 @@
+import { z } from 'zod';
 import { hasOurLock, isShut } from '../../../src/core/node-program/guest-logins.ts';
 import type { CtKey, CtUser } from '../../../src/core/node-program/nodes.ts';
 import { parseStamp } from '../../../src/core/plans/plan.ts';
@@ -7,7 +8,6 @@ import { hasFullSudo, hasOurSudo } from '../accounts/sudo.ts';
 import { isGrantActive, shortKeyType } from '../github/key-changes.ts';
 import { findGrantOfKey, type GrantPeriod, isKeyOfGrant } from './history.ts';
 import { containerKeyLines, expiryInKeyOptions } from './key-lines.ts';
-import type { KnownFinding } from './memories.ts';
 import { grantMarker, toPlannedGrant } from './steps.ts';
 
 /**
@@ -49,6 +49,18 @@ export interface AccessFinding {
   /** The node refuses to lock the account, so only its removal closes it. */
   readonly isBeyondLock?: boolean;
 }
+
+/** What `ssh list` and the news need of a finding. `place` is a vmid, or a jump account. */
+export const knownFindingSchema = z.object({
+  id: z.string(),
+  place: z.string(),
+  kind: z.string(),
+  user: z.string().optional(),
+  fingerprint: z.string().optional(),
+  /** The key's comment, or else its fingerprint. */
+  key: z.string().optional(),
+});
+type KnownFinding = z.infer<typeof knownFindingSchema>;
 
 export function toKnownFinding({ id, place, kind, grant, user = grant?.user, key }: AccessFinding): KnownFinding {
   const name = (kind === 'foreign' && key?.comment) || key?.fingerprint;

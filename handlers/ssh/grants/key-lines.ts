@@ -1,6 +1,7 @@
 import type { CtKey, CtUser } from '../../../src/core/node-program/nodes.ts';
 import { type Json, RUN_MARKER } from '../../../src/core/plans/plan.ts';
 import { type Grant, grantKey } from '../../../src/core/store/kept-records.ts';
+import { listFirstNames } from '../../../src/core/text/format.ts';
 import type { Period } from '../../options/period.ts';
 import { SSH_PORT, sshTarget } from './login-command.ts';
 
@@ -110,3 +111,11 @@ export function toGrantRecord({ ends, node: _node, ...grant }: PlannedGrant): Js
 /** The bot removes lines by their marker, and only from the file that it writes itself. */
 export const isRemovableKey = ({ home }: CtUser, { ours, marker, file }: CtKey): boolean =>
   ours && Boolean(marker) && file === `${home}/.ssh/authorized_keys`;
+
+const MAX_KEYS_NAMED = 5;
+
+/** People know a key by its comment. */
+export function nameKeys(keys: readonly CtKey[]): string {
+  const names = keys.map(({ comment, fingerprint }) => comment || fingerprint || 'a line');
+  return listFirstNames(names, MAX_KEYS_NAMED);
+}

@@ -5,7 +5,8 @@ import { OPEN_REQUEST_STATES } from '../../../src/core/plans/request.ts';
 import { type Grant, grantKey } from '../../../src/core/store/kept-records.ts';
 import { formatDayNear, listFirstNames } from '../../../src/core/text/format.ts';
 import { isGrantActive } from '../github/key-changes.ts';
-import { accessMemorySchema, knownFindingSchema } from './memories.ts';
+import { knownFindingSchema } from './compare.ts';
+import { accessMemorySchema } from './memories.ts';
 import { ACCESS_CHECK_SCHEDULE, intactGrantsSchema } from './perhaps-revoked.ts';
 
 /** Reads what the schedules and open requests already know about SSH access. It asks neither GitHub nor a guest. */

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { ACCESS_SCHEDULES } from '../../../src/core/people/access-schedules.ts';
+import { knownFindingSchema } from './compare.ts';
 
 /** What the three schedules remember that look into guests. They share it, under `access-ended`. Times are epoch milliseconds. */
 
@@ -15,18 +16,6 @@ export type Owner = z.infer<typeof ownerSchema>;
 /** The first and the last try since anything changed that could let one work. */
 export const pauseSchema = z.object({ first: z.number(), last: z.number() });
 export type Pause = z.infer<typeof pauseSchema>;
-
-/** What `ssh list` and the news need of a finding. `place` is a vmid, or a jump account. */
-export const knownFindingSchema = z.object({
-  id: z.string(),
-  place: z.string(),
-  kind: z.string(),
-  user: z.string().optional(),
-  fingerprint: z.string().optional(),
-  /** The key's comment, or else its fingerprint. */
-  key: z.string().optional(),
-});
-export type KnownFinding = z.infer<typeof knownFindingSchema>;
 
 /** What a guest's alert shows, from `showAt` on. */
 const problemSchema = z.object({
