@@ -11,13 +11,14 @@ import { configSchema } from '../../src/config/schema.ts';
 import type { Chat } from '../../src/core/chat/chat.ts';
 import { systemClock as clock } from '../../src/core/clock.ts';
 import { makeLog } from '../../src/core/log.ts';
+import { grantEntry, granted } from '../support/commands/fake-access.ts';
 import { type Cluster, OPS } from './bots.ts';
 import { GOALS } from './goals.ts';
 import { openLargeCluster } from './large-cluster.ts';
 import { manyRequests } from './many-requests.ts';
 import type { Row } from './table.ts';
 
-/** What the bot does by the clock. Arguments: a folder, then perhaps names of schedules or `forgetting`. Prints rows. */
+/** What the bot does by the clock. Arguments: a folder, then perhaps names of schedules, `ended-grants` or `forgetting`. Prints rows. */
 
 const [folder = '', ...only] = process.argv.slice(2);
 const isWanted = (name: string) => only.length === 0 || only.includes(name);
@@ -37,14 +38,14 @@ async function costOf(work: () => Promise<unknown>): Promise<{ block: number; cp
 }
 
 /** It does nothing by itself, and what it posts goes nowhere. */
-async function idleBot({ urls, token, fingerprint }: Cluster) {
+async function idleBot({ urls, token, fingerprint }: Cluster, file = 'schedules.sqlite') {
   const fingerprints = [fingerprint];
   const house = { snapshots: [{ tags: ['prod'], keep: { daily: '5d' } }] };
   const config = configSchema.parse({
     clusters: { off: { urls, token, fingerprints, house, alerts: [{ slack: OPS }] } },
     people: {},
     automations: Object.fromEntries(allSchedules.map(({ name }) => [name, { enabled: false }])),
-    store: { file: join(folder, 'schedules.sqlite') },
+    store: { file: join(folder, file) },
   });
   const titles: string[] = [];
   const chat: Chat = {
@@ -101,6 +102,30 @@ async function schedules(): Promise<Row[]> {
   return rows;
 }
 
+/** After a course, its guests are off, and each has a grant that has ended. */
+async function endedGrants(): Promise<Row[]> {
+  if (!isWanted('ended-grants')) return [];
+  async function costOfRound(guests: number): Promise<number> {
+    const cluster = await openLargeCluster({ nodes: 5, guests, type: 'lxc', status: 'stopped' });
+    const { bot, store } = await idleBot(cluster, `grants-${guests}.sqlite`);
+    for (let vmid = 101; vmid <= 100 + guests; vmid++) {
+      const record = { ...grantEntry(granted({ vmid, until: '20200101T000000Z' })), run: `r${vmid}`, at: 1 };
+      const { shelf, key, value, run, at } = record;
+      await store.writeRecord(record, [{ at, id: run, kind: 'book', who: 'bot', body: { shelf, key, value } }]);
+    }
+    const round = async () => {
+      for (const name of ['access-after-start', 'access-ended']) await bot.schedules.run('off', name);
+    };
+    await round();
+    const costs = [await costOf(round), await costOf(round), await costOf(round)];
+    await Promise.all([bot.stop(), cluster.close()]);
+    return Math.min(...costs.map(({ cpu }) => cpu));
+  }
+  const [few, many] = [await costOfRound(125), await costOfRound(1000)];
+  const what = 'CPU of a round with 1,000 ended grants of stopped guests, against 125';
+  return [{ what, measured: many, baseline: few, unit: 'ms', aim: 8 }];
+}
+
 /** Half of the requests are due, as after an update from a version that forgot none. */
 async function forgetting(): Promise<Row[]> {
   if (!isWanted('forgetting')) return [];
@@ -131,4 +156,6 @@ async function forgetting(): Promise<Row[]> {
   ];
 }
 
-process.stdout.write(`${JSON.stringify([...(await schedules()), ...(await forgetting())])}\n`);
+process.stdout.write(
+  `${JSON.stringify([...(await schedules()), ...(await endedGrants()), ...(await forgetting())])}\n`,
+);

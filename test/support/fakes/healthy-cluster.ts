@@ -7,6 +7,8 @@ export interface Size {
   readonly nodes: number;
   readonly guests: number;
   readonly type: 'lxc' | 'qemu';
+  /** As the cluster lists its guests. */
+  readonly status?: 'running' | 'stopped';
 }
 
 /** The reason of a 500, for what has no answer. */
@@ -22,10 +24,11 @@ const RIGHTS_TO_READ = ['Sys.Audit', 'VM.Audit', 'VM.Backup', 'Datastore.Audit',
 const RIGHTS_TO_TEST_BACKUPS = ['SDN.Use', 'VM.Allocate', 'VM.Config.Options', 'VM.Config.Network', 'VM.PowerMgmt'];
 const RIGHTS = [...RIGHTS_TO_READ, ...RIGHTS_TO_TEST_BACKUPS];
 
-function estate({ type, ...size }: Size) {
+function estate({ type, status = 'running', ...size }: Size) {
   const nodes = Array.from({ length: size.nodes }, (_, n) => `node${n + 1}`);
   const guests = Array.from({ length: size.guests }, (_, n) => ({
     type,
+    status,
     vmid: 101 + n,
     sid: `${type === 'lxc' ? 'ct' : 'vm'}:${101 + n}`,
     node: nodes[n % size.nodes]!,
@@ -108,13 +111,13 @@ const ofCluster: Record<string, (all: SpreadBots, now: number, query: URLSearchP
       maxdisk: 9e10,
       ...load(now),
     })),
-    ...guests.map(({ type, vmid, node }) => ({
+    ...guests.map(({ type, status, vmid, node }) => ({
       type,
       id: `${type}/${vmid}`,
       vmid,
       node,
       name: `guest${vmid}`,
-      status: 'running',
+      status,
       tags: 'prod',
       maxcpu: 2,
       maxmem: 2e9,
