@@ -13,6 +13,7 @@ import {
   type GuestPlace,
   isCurrent,
   isForGuest,
+  isKeyOfGrant,
   isRecorded,
 } from '../../ssh/grants/history.ts';
 import { expiryInKeyOptions } from '../../ssh/grants/key-lines.ts';
@@ -61,8 +62,7 @@ export function judgeGuest(facts: GuestFacts): Verdict {
   const { place, users, history, queued, isClockInDoubt } = facts;
   // By a clock in doubt no grant has run out.
   const now = isClockInDoubt ? 0 : facts.now;
-  const current = history.filter((period) => isCurrent(period, now) && isForGuest(period.grant, place));
-  const grants = current.map(({ grant }) => grant);
+  const grants = history.flatMap((period) => (isCurrent(period, now) && isOwn(period, facts) ? period.grant : []));
   const findings = compareAccountsWithGrants(place.vmid, users, grants, now, history).filter(
     // The nightly check reports keys that were added by hand. An expired line opens nothing, but its account may.
     ({ kind, user = '' }) => kind !== 'foreign' && kind !== 'ended' && !queued.has(user),
@@ -96,6 +96,11 @@ export function judgeGuest(facts: GuestFacts): Verdict {
 /** A guest keeps its number when it gets a new MAC address. */
 const isHere = ({ grant }: GrantPeriod, { cluster, vmid }: GuestPlace): boolean =>
   grant.cluster === cluster && grant.vmid === vmid;
+
+/** After a new MAC address, the grant's lines still tell its guest from a new one. The nightly check reports that. */
+const isOwn = (period: GrantPeriod, { place, users }: GuestFacts): boolean =>
+  isForGuest(period.grant, place) ||
+  (isHere(period, place) && users.some((user) => user.keys.some((key) => isKeyOfGrant(period.grant, user, key))));
 
 const takesAccess = ({ markers, withdrawn, hasSudo }: Leftover): boolean =>
   markers.length + withdrawn.length > 0 || hasSudo;

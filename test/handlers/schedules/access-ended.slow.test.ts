@@ -155,6 +155,8 @@ test('an account that was given a full name loses its keys and sudo, and is an a
 `,
     ['ssh-access/120'],
   ]);
+  await world.alice.says('status');
+  expect(await world.alice.reads('nodes up', 'SSH access NOT closed')).not.toMatch(/^✅/);
   await does('person remove oscar');
   await world.alice.reads('NOT everywhere', `the account ${USER} in CT 120`);
   await does(() => world.alice.clicks('Delete account of oscar in 120'));

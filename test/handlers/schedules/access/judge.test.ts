@@ -80,6 +80,8 @@ test.each<[string, Parameters<typeof judge>, string]>([
   ['an end whose removal is queued', [SUDO, [period(1, RECORDED)], { queued: new Map([['dana', 'revoke']]) }], 'nobody: no alert'],
   ['the record of a closed account', [LOCK, [period(1, RECORDED)]], 'ended, reconcile: no alert'],
   ['the record of an account that is gone', [undefined, [period(1, RECORDED)]], 'ended, reconcile: no alert'],
+  ['a current grant after a new MAC address', [{ ...SUDO, keys: [line(-9)] }, [period(-9, RECORDED)], { ...NEW_MAC, ...STARTED }], 'nobody: no alert'],
+  ['a new guest with the number of a granted one', [undefined, [period(-9, RECORDED)], NEW_MAC], 'nobody: no alert'],
   ['an end after a new MAC address', [SUDO, [period(1, RECORDED)], NEW_MAC], 'ended locks, reconcile: open'],
   ['a revoke whose lock has failed', [{}, [period(1)]], 'ended locks: open'],
   ['the same without key, password or sudo', [{ keys: [] }, [period(1)]], 'ended locks: no alert'],
