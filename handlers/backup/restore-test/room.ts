@@ -2,7 +2,7 @@ import { isAccepted } from '../../../src/core/alerts/accepted.ts';
 import { ALERT_KEYS } from '../../../src/core/alerts/alert-keys.ts';
 import { openMembers } from '../../../src/core/alerts/members.ts';
 import type { News } from '../../../src/core/alerts/news.ts';
-import { isKind, kindInfo } from '../../../src/core/alerts/news-kinds.ts';
+import { hasTrait, isKind, kindInfo } from '../../../src/core/alerts/news-kinds.ts';
 import { exceeds } from '../../../src/core/alerts/severity.ts';
 import type { TestDeadline } from '../../../src/core/backups/restore-tests/verdict.ts';
 import { MIB } from '../../../src/core/basics/byte-units.ts';
@@ -103,7 +103,7 @@ async function whyNodeIsInTrouble(node: string, { monitored, reader }: PlanConte
   ]);
   const problems = open.filter((alert) => !isAccepted(exceptions, alert)).flatMap(openMembers);
   const trouble = problems.find((news) => troublesNode(news, node));
-  return trouble && `An alert about ${node} is open (${trouble.kind})`;
+  return trouble && `An alert about ${node} is open: ${kindInfo(trouble.kind).label}`;
 }
 
 /** A warning of a worn drive or a wrong clock can stand for months, and a test makes it no worse. */
@@ -111,6 +111,8 @@ function troublesNode({ incident, kind, node: about, nodes = [], severity }: New
   const isError = exceeds(severity, 'warning');
   if (kind === 'ceph-health') return isError;
   if (about !== node && !nodes.includes(node)) return false;
+  // The alert about a crash stays for a day, although the node is back.
+  if (hasTrait(kind, 'oneOff')) return false;
   if (kind === 'host-trouble') return isError || incident === ALERT_KEYS.ofNode.of({ node, matter: 'load' });
   if (kind === 'drive-trouble') return isError;
   return kindInfo(kind).topic === 'node' || isKind(kind, 'zfs-degraded', 'san-trouble');

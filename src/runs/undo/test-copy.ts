@@ -93,7 +93,10 @@ export class TestCopy {
     await this.#putOffIfInTheWay();
     const copy = await this.#find();
     if (copy && this.#wasConnected(copy) && !(await undoing.whyNotOurs({ probe: this.#goneProbe })))
-      return [`The copy ${copy.vmid} stays, since somebody has connected it to a network.`];
+      return [
+        `The copy ${copy.vmid} stays, since somebody has connected it to a network.`,
+        'Next: disconnect or stop it, since it may have the address of its original. Destroy it when nobody needs it.',
+      ];
     await this.#forgetFailedUndoCalls();
     const skipped = this.#journal.isDone('stop') ? ['start', ...CLEAN_UP_STEPS] : CLEAN_UP_STEPS;
     const left = await undoing.undoAll(this.#journal.currentSteps.filter(([, { name }]) => !skipped.includes(name)));

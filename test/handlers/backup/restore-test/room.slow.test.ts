@@ -66,6 +66,18 @@ test('no scheduled test runs on a node that is drained, and nobody is asked', as
   expect(await world.store.requests({})).toEqual([]);
 });
 
+test('the night after a crash of the node has its test', async () => {
+  const world = await openSite([vm(100, 'erp')], SCHEDULED);
+  await world.simulator.unplug('pve');
+  await passes(world, 5 * MINUTE);
+  await world.simulator.plug('pve');
+  for (let polls = 0; polls < 5; polls++) await passes(world, 2 * MINUTE);
+  await passes(world, 18.25 * HOUR);
+  const open = await world.store.incidents({ states: ['open'] });
+  expect(open.flatMap(({ news }) => news.map(({ kind }) => kind))).toContain('node-crashed');
+  expect(await scheduleRuns(world)).toEqual({ tested: 1, why: undefined });
+});
+
 describe('a Backup Server that sleeps', () => {
   const postsOf = ({ slack }: World) => slack.messages(OPS).map((post) => slack.visibleText(post));
   const storageOf = ({ simulator }: World) => simulator.world.state.storages.get('pbs')!;
