@@ -11,7 +11,7 @@ const BOOT_LINES = {
   confirmed: ['Its guest agent answers again.'],
   'later-run': ['Another run stopped or rebooted the VM before its guest agent had answered.'],
   'no-answer': [
-    `Bascule got no answer from its guest agent within ${BOOT_WAIT_MINUTES} minutes. The VM may hang or boot slowly, or only the agent has not started.`,
+    `Its guest agent did not answer for at least ${BOOT_WAIT_MINUTES} minutes. The VM may hang or boot slowly, or only the agent has not started.`,
     'Next: look at its console in Proxmox.',
   ],
   skipped: [

@@ -31,7 +31,7 @@ async function openWipedDatabase() {
 test('a real database is not replaced under its log, and the button of the refusal brings all rows back', async () => {
   const { world, ends, rows } = await openWipedDatabase();
   await world.oscar.says(`file restore 103 ${DATABASE} from:${OLD} overwrite:yes`);
-  await world.oscar.reads('app.db-wal lies beside it now');
+  await world.oscar.reads('app.db-wal lies beside it now', 'If the program has crashed, delete /opt/app/app.db-shm');
   expect(rows()).toBe(10);
   await world.oscar.clicks('Restore the whole folder');
   await world.nina.clicks('Approve', `${FOLDER} of`);
