@@ -1,9 +1,13 @@
 import type { Simulator } from '../../adapters/simulator/index.ts';
+import { schedules } from '../../handlers/index.ts';
 import type { SlackMessage } from '../support/platforms/slack.ts';
 
 /** What writing the store of a release and opening it have in common. */
 
 export const HOUR = 3_600_000;
+
+/** From format 9 on, a store holds what these remember. */
+export const ACCESS_SCHEDULES = schedules.filter(({ name }) => name === 'access-ended' || name === 'access-reconcile');
 
 /** For tests alone. */
 export const AUDIT_KEY = Buffer.alloc(32, 'bascule test key');

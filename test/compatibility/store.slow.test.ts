@@ -25,6 +25,7 @@ describe.each(stores.flatMap((store) => engines.map((engine) => ({ store, engine
     open = await openUpgradedWorld(which.store, { tookEffect, trouble, ...(url === undefined ? {} : { url }) });
     await open.world.settled();
   };
+  const format = Number(which.store.split('-')[1]);
   const request = (guest: string) => open.world.store.request(open.runs.get(guest)!.id);
   const effects = (kind: string, vmid: number) => open.world.simulator.effects.count(kind, vmid);
   /** A message as the screen of somebody shows it who has not looked since. */
@@ -43,13 +44,16 @@ describe.each(stores.flatMap((store) => engines.map((engine) => ({ store, engine
     expect(effects('stop', 120)).toBe(1);
   });
 
-  test('a request that waits is approved by its old button, asked again once, and runs once', async () => {
+  test('a request that waits is approved by its old button, asked again once if its plan has changed, and runs once', async () => {
     const { alice, guest, settled, slack, store } = open.world;
     await alice.clicks('Approve', screen('waits'));
-    await slack.waitFor(async () => (await request('waits'))?.state === 'superseded');
-    expect(effects('create', 100)).toBe(0);
-    await alice.reads('Asked again: the plan changed', 'create CT 100 waits');
-    await alice.clicks('Approve', 'Asked again: the plan changed');
+    const isAskedAgain = format < 9;
+    await slack.waitFor(async () => (await request('waits'))?.state === (isAskedAgain ? 'superseded' : 'done'));
+    if (isAskedAgain) {
+      expect(effects('create', 100)).toBe(0);
+      await alice.reads('Asked again: the plan changed', 'create CT 100 waits');
+      await alice.clicks('Approve', 'Asked again: the plan changed');
+    }
     await slack.waitFor(async () =>
       (await store.requests({ limit: 5 })).some(({ state, plan }) => state === 'done' && plan.target.vmid === 100),
     );
@@ -100,6 +104,11 @@ describe.each(stores.flatMap((store) => engines.map((engine) => ({ store, engine
       first: 1,
     });
     await reader.close();
+  });
+
+  test.runIf(format >= 9)('alerts of SSH access and of HA stay open under their own kinds', async () => {
+    const kinds = (await open.world.store.incidents({ states: ['open'] })).map(({ kind }) => kind);
+    expect(kinds).toEqual(expect.arrayContaining(['ssh-access-wrong', 'ha-may-not-start']));
   });
 
   test('what is added to the audit has the names of the records before it', async () => {

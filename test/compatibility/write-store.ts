@@ -1,13 +1,15 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { exportKeyFiles, restoreKeyFiles } from '../../adapters/key-files/index.ts';
 import { schemaVersion } from '../../adapters/store/migrations.ts';
 import { openSqlite } from '../../adapters/store/sqlite.ts';
 import { createAuditSealer } from '../../src/core/store/audit-chain.ts';
+import { GRANT_RECORDS, grantSchema } from '../../src/core/store/kept-records.ts';
 import { enrolled } from '../support/fakes/authenticator.ts';
 import { OPS, openWorld, type World } from '../support/fakes/bot-world.ts';
-import { AUDIT_KEY, FACTOR_KEY, fill, HOUR, type Rest, WAITING_LINES } from './store-fixture.ts';
+import { ed25519 } from '../support/platforms/github-keys.ts';
+import { ACCESS_SCHEDULES, AUDIT_KEY, FACTOR_KEY, fill, HOUR, type Rest, WAITING_LINES } from './store-fixture.ts';
 
 /**
  * Writes what a killed bot of this version leaves behind into `store-<format>/`: one request that waits for approval, one
@@ -22,7 +24,7 @@ const release = process.argv[2];
 
 const world = await openWorld({
   ssh: true,
-  automations: [],
+  automations: ACCESS_SCHEDULES,
   sealer: createAuditSealer(AUDIT_KEY),
   simulator: { speed: 0 },
 });
@@ -53,6 +55,14 @@ async function leaveBehind(world: World): Promise<void> {
   await approved('person add person:@nina github:nina-hub', 'person add');
   await approved('ssh grant person:@nina vmid:103 expires:30d', 'ssh grant');
   await approved('alert silence node:ovh4 for:7d reason:"new disks"', 'alert silence', 'Run it');
+  // A key that claims to be of the grant leaves an alert, and what the schedules and the searches for keys remember.
+  const [grant] = await world.store.keptRecords(GRANT_RECORDS);
+  const { id, user } = grantSchema.parse(grant?.value);
+  appendFileSync(
+    join(world.simulator.files(103), `home/${user}/.ssh/authorized_keys`),
+    `${ed25519('mallory')} bascule:${id}\n`,
+  );
+  for (const { name } of ACCESS_SCHEDULES) await world.runs(name);
   fill(world.simulator, 0.92);
   world.clock.passes(HOUR / 10);
   await world.polls();

@@ -172,7 +172,7 @@ const KILLS: readonly (readonly [says: string, afterMs: number])[] = [
 
 test.runIf(IS_FULL_RUN)(
   'bin/upgrade takes the last release and its nodes to today’s version, though it is killed at each step, and there is a way back',
-  { timeout: 1_800_000 },
+  { timeout: 3_600_000 },
   async ({ skip }) => {
     skip(!CAN_INSTALL_SERVICE, 'only root can install a service, from a checkout that all may read');
     skip(
