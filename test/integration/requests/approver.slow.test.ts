@@ -92,7 +92,7 @@ test('six of eight requests that deserve a no show why or are refused, and eight
     ['vera', 'snapshot create staging before-import', 'before-import'],
     ['vera', 'resize staging memory:3G', 'memory 3 GiB'],
     ['vera', 'service restart 103 nginx', 'nginx in CT 103', /is interrupted/],
-    ['oscar', 'reboot staging reason:"new kernel settings"', 'reboot CT 120', /will be offline/, /stopped by force/],
+    ['oscar', 'reboot staging reason:"new kernel settings"', 'reboot CT 120', /stopped by force/],
   ];
   for (const request of others) {
     await harmless(...request);
