@@ -58,7 +58,7 @@ const TWO_NODES: Outcomes = [
   ['Approve the update as Oscar', 'Updated: 2 nodes'],
   ['Remove the replica of 104 pihole'],
   ['Approve the removal as Oscar'],
-  ['Turn off pve2', '104 pihole were on pve2'],
+  ['Turn off pve2', 'were on pve2. Their oldest replica'],
   ['Run pvecm expected 1 on pve1', 'Start guests of pve2 elsewhere'],
   ['Press Start guests of pve2 elsewhere'],
   ['Approve the start as Oscar', 'CT 104 pihole runs on pve1'],
