@@ -19,7 +19,7 @@ const NEEDS_MORE: readonly (readonly [start: string, needs: string])[] = [
   ['node return', 'a drain or a failure'],
   ['replication keep', 'a failover'],
   ['file restore 103 /srv/notes.txt', 'a change that a failover has lost'],
-  ['restore 100 overwrite:yes', 'a reinstalled host'],
+  ['restore 100,101,102 overwrite:yes', 'a reinstalled host'],
   ['alert recheck', 'a read that hangs'],
   ['set 200 cdrom:', 'an ISO image in the drive'],
   ['qm set 200 --ide2', 'an ISO image in the drive'],

@@ -364,6 +364,11 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
     test: 'whatever its description says',
   },
   {
+    claim: 'a privileged container’s config is swapped only if `privileged` lists it',
+    file: 'test/adapters/ssh/agent/guests/aside.slow.test.ts',
+    test: 'a closed privileged config gets no disks',
+  },
+  {
     claim: '`vm.cloudinit.remove` deletes only a local volume of 4 MiB named `vm-VMID-cloudinit`',
     file: 'test/adapters/ssh/agent/guests/cloud-init.slow.test.ts',
     test: 'a disk that only has the name',

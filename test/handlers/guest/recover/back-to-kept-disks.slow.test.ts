@@ -3,6 +3,7 @@ import type { WorldSpec } from '../../../../adapters/simulator/cluster/types.ts'
 import { keepConfig } from '../../../../adapters/simulator/node-program/set-aside.ts';
 import type { World } from '../../../support/fakes/bot-world.ts';
 import { letTimePass } from '../../../support/fakes/small-site.ts';
+import { behaveAsReleased } from '../../../support/released-program.ts';
 import { endOfRun, losePve2, openPair, runningOn, vm } from './failed-node.ts';
 
 const GUESTS = [vm(101, { kind: 'lxc', config: { unprivileged: 1 } }), vm(102)];
@@ -136,4 +137,22 @@ test('disks whose config root has set aside are not offered for deletion, though
   await world.oscar.says('storage space node:pve2 storage:local-zfs');
   const card = await world.oscar.reads('the kept config 101.conf.kept-1', 'the kept config 102.conf.kept-1');
   expect(card).not.toContain('pvesm free');
+});
+
+test('going back counts as a shutdown and a restore, and is refused under HA and by a program that is too old', async () => {
+  const { world, cluster } = await restoreWithoutPve2();
+  await returnPve2(world);
+  const update = behaveAsReleased(world.simulator.nodeProgram('pve1'));
+  await world.oscar.says('recover 102 target:pve2');
+  await world.oscar.reads('VM 102 guest102 did not go back', 'bascule node update');
+  update();
+  cluster.state.ha.resources.set('ct:101', { sid: 'ct:101', type: 'ct', state: 'started' });
+  await world.oscar.says('recover 101 target:pve2');
+  await world.oscar.reads('CT 101 guest101 did not go back', 'take it out of HA first');
+
+  await world.oscar.says('recover 102 target:pve2');
+  await world.nina.reads('start VM 102 guest102 on pve2 from its kept disks');
+  const judged = JSON.stringify((await world.request()).plan.guests?.map(({ actions }) => actions));
+  for (const action of ['vm.shutdown', 'vm.restore']) expect(judged).toContain(action);
+  expect(judged).not.toContain('destroy');
 });
