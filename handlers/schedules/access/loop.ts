@@ -198,7 +198,7 @@ class Round {
     const { nodes, isReadOnly } = this.#context;
     const readHash = async () => (await nodes.hello(node)).sha256;
     if (!this.#programs.has(node)) this.#programs.set(node, unlessFailed(readHash));
-    return `${isReadOnly} ${await this.#programs.get(node)}`;
+    return [isReadOnly, await this.#programs.get(node)].join(' ');
   }
 
   async #read(guest: Guest): Promise<Read> {
