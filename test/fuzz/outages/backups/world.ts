@@ -77,6 +77,9 @@ export class BackupWorld extends StoryWorld {
     this.server = server;
     // The scenario has used the random numbers of the seed itself.
     this.random = new SeededRandom(~scenario.seed);
+    // The simulator makes an address of the number, which is too large for that. A test's copy is sent this address.
+    const { config } = simulator.world.guest(GUESTS.ledger)!;
+    config['net0'] = String(config['net0']).replace(`.${GUESTS.ledger}/`, '.31/');
     const { namespace, verifiesAgain } = scenario;
     if (namespace) simulator.world.state.storages.get(STORAGES.server)!.place = { namespace };
     server.serve(simulator.world, STORAGES.server);
