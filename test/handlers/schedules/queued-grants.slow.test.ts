@@ -236,7 +236,7 @@ test('a way in that ends after its container is gone is told as ended', async ()
   const { config } = world.guest(103)!;
   config['net0'] = String(config['net0']).replace(/hwaddr=[^,]+/, 'hwaddr=BC:24:11:99:99:99');
   await world.runs('queued-grants');
-  await world.alice.reads('SSH access removed: alice, CT 103', 'The container is gone.');
+  await world.alice.reads('SSH access removed: alice, CT 103', 'The container is gone, or has another MAC address.');
   await world.slack.waitFor(() => jump() === '', 'no way in');
   expect(world.alice.sees().join('\n')).not.toContain('Dropped: ');
 });

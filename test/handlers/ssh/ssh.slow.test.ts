@@ -40,7 +40,7 @@ test('a grant leaves lines of others alone, says that they are there, and shows 
   writeFileSync(inside(103, 'home/alice-hub/.ssh/authorized_keys'), `${foreign}\n${keysOf(103)}`);
   await world.oscar.says('ssh who 103');
   await world.oscar.reads(`! ${fingerprint(ed25519('olga'))} ed25519 (olga@home): added by hand, no end`);
-  await world.oscar.says('ssh revoke person:@alice vmid:103');
+  await world.oscar.says('ssh revoke person:@alice vmid:103 account:keep');
   await world.oscar.reads('opens nothing any more: 1 other key of alice-hub in CT 103');
   await world.nina.clicks('Approve', 'remove SSH access: alice');
   await world.becomes('done', 'ssh revoke');

@@ -57,10 +57,15 @@ describe.each(['solo', 'team', 'strict', 'lead'] as const)('in the preset %s', (
   test.each([
     ['backup.cover', PRUNE],
     ['replication.enable', { action: 'replication.remove', risk: 'disruptive' }],
-    ['file.restore', { action: 'ssh.grant', risk: 'disruptive' }],
     ['vm.restore', { action: 'vm.destroy', risk: 'destructive' }],
   ] as const)('%s with a riskier effect is approved exactly as that is', (action, effect) => {
     expect(answer(judge, action, about(guest(103, [START, effect])))).toBe(alone(effect.action));
+  });
+
+  test('a restored file that may let somebody in is approved as a grant with sudo is', () => {
+    const withSudo = { ...about(guest(103, [])), risks: [{ code: 'sudo', says: '' }] } as const;
+    const restoring = about(guest(103, [START, { action: 'ssh.grant', risk: 'disruptive' }]));
+    expect(answer(judge, 'file.restore', restoring)).toBe(answer(judge, 'ssh.grant', withSudo));
   });
 
   test('a start that a check calls disruptive is approved as a stop is', () => {
