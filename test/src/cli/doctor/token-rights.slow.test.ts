@@ -23,5 +23,5 @@ test('doctor marks node log, and emptying a CD drive with an older token, as off
   const { clusters, people } = site();
   const { lines } = await examined({ clusters, people });
   expect(lines).toContainEqual(expect.stringMatching(/^OFF +off: node log: .*Sys\.Syslog on \/nodes.* → .*pveum/));
-  expect(lines).toContainEqual(expect.stringMatching(/^OFF +off: token: no VM\.Config\.CDROM .* CD drive → pveum/));
+  expect(lines).toContainEqual(expect.stringMatching(/^OFF +off: token: no VM\.Config\.CDROM .* CD of a VM → pveum/));
 });
