@@ -8,7 +8,7 @@ import type { StoredEnrolment } from '../../src/core/people/second-factors.ts';
 import { openDatabase } from './database.ts';
 import { enrolmentsFile, openEnrolments } from './enrolments.ts';
 import { type DatabaseKind, databaseKindOf, type StoreLocation } from './location.ts';
-import { migrate, schemaVersion } from './migrations.ts';
+import { migrate, STORE_FORMAT, schemaVersion } from './migrations.ts';
 import { acquireLeaderSession } from './postgres.ts';
 import type { Tables } from './schema.ts';
 import { lockStoreFile } from './sqlite.ts';
@@ -128,6 +128,11 @@ export async function loadStore(location: StoreLocation, lines: AsyncIterable<st
   try {
     const reader = lines[Symbol.asyncIterator]();
     const schema = readSchemaVersion((await reader.next()).value);
+    if (schema > STORE_FORMAT)
+      refuse(
+        `the backup has format ${schema}, and this Bascule knows ${STORE_FORMAT}`,
+        'restore it with the newer Bascule',
+      );
     await assertEmpty(db, kind);
     await migrate(db, kind, schema);
     const rows = await db.transaction().execute((tx) => insertRows(tx, reader, location));

@@ -84,7 +84,7 @@ export interface Tables {
     action: string | null;
     guest: string | null;
   };
-  /** This table and `leader` have a single row. Here its key `one` is 1. */
+  /** This table and `leader` have a single row. Its key `one` is 1 here, and 9 there (see format-9/). */
   audit_head: { one: number; seq: number; hash: string; seal: string };
   settings: { name: string; value: string };
   leader: { one: number; epoch: number };

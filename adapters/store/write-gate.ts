@@ -74,7 +74,7 @@ export class WriteGate {
   }
 
   async #beginEpoch(): Promise<number> {
-    const raiseEpoch = sql<{ epoch: number }>`update leader set epoch = epoch + 1 returning epoch`;
+    const raiseEpoch = sql<{ epoch: number }>`update leader set epoch = epoch + 1 where one = 9 returning epoch`;
     const { rows } = await raiseEpoch.execute(this.#db);
     await recountRequestsAndVotes(this.#db, this.#kind);
     return Number(rows[0]?.epoch);
@@ -145,9 +145,8 @@ export class WriteGate {
 
   async #assertMayWrite(tx: Tx): Promise<void> {
     if (this.#fence) return this.#fence(tx);
-    const { rows } = await sql`update leader set epoch = epoch where epoch = ${this.#epoch} returning epoch`.execute(
-      tx,
-    );
+    const { rows } =
+      await sql`update leader set epoch = epoch where one = 9 and epoch = ${this.#epoch} returning epoch`.execute(tx);
     if (rows.length === 0) throw new LostLead('another process leads now; this one stops writing');
   }
 

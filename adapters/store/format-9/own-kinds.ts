@@ -118,7 +118,11 @@ async function renameInSilences(db: Kysely<Tables>, open: readonly Incident[]): 
     if (!carried) continue;
     // The records of one silence share its id, and end together.
     const added = { ...row, key: `${row.key}/carried-over`, value_json: JSON.stringify(carried) };
-    await db.insertInto('books').values(added).execute();
+    await db
+      .insertInto('books')
+      .values(added)
+      .onConflict((c) => c.doNothing())
+      .execute();
   }
 }
 

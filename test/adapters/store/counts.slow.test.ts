@@ -11,7 +11,7 @@ async function counted(of = store): Promise<Record<string, number>> {
 }
 
 await onEachEngine((another) => {
-  test('a store of format 7 keeps its requests, and has them counted before anybody leads', async () => {
+  test('a store of format 7 keeps its requests, and has them counted once this process leads', async () => {
     const older = await another();
     const db = older.raw();
     await migrate(db, store.kind, 7);
@@ -19,6 +19,7 @@ await onEachEngine((another) => {
     await db.destroy();
     const upgraded = await older.open();
     onTestFinished(() => upgraded.close().then(older.clear));
+    await upgraded.lead(() => undefined);
     expect(await counted(upgraded)).toEqual({ done: 16, expired: 2, failed: 2, approve: 20 });
     expect(await upgraded.requests({ limit: 2 })).toMatchObject([
       { id: 'r20', votes: [{ person: 'alice' }] },

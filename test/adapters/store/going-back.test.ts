@@ -18,6 +18,8 @@ await onEachEngine(() => {
     await store.close();
     expect(await setStoreAside(where, 'first')).toContain('first');
     expect(await setStoreAside(where, 'second')).toBeUndefined();
+    const newer = backup.with(0, JSON.stringify({ bascule: 'store', schema: STORE_FORMAT + 1 }));
+    await expect(loadStore(where, Readable.from(newer))).rejects.toThrow('this Bascule knows');
     await loadStore(where, Readable.from(backup));
     await openAgain();
     expect((await store.requests({})).map(({ id }) => id)).toEqual(['r1']);

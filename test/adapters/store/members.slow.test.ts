@@ -1,4 +1,4 @@
-import { afterAll, afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { openStore, type SqlStore } from '../../../adapters/store/index.ts';
 import { migrate } from '../../../adapters/store/migrations.ts';
 import { acquireLeaderSession, openPostgres } from '../../../adapters/store/postgres.ts';
@@ -28,7 +28,8 @@ const joins = (store: SqlStore, onSessionLost: () => void = nothing) =>
 async function member() {
   const store = await open();
   const lost = Promise.withResolvers<void>();
-  const membership = (await joins(store, lost.resolve))!;
+  // While one of them migrates the store, the others stand by and try again.
+  const membership = await vi.waitUntil(() => joins(store, lost.resolve), { timeout: 20_000 });
   const cut = async () => {
     await postgres!.ask('select pg_terminate_backend(pid) from pg_locks where objid = $1', [membership.id]);
     await lost.promise;
