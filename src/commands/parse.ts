@@ -134,7 +134,8 @@ function splitAtFirstBareWords(tokens: readonly CommandToken[], text: string) {
   const firstWord = tokens.find(isBare);
   if (!firstWord) return { before: text, words: [], after: '' };
   // After `--cdrom`, what looks like an option may be the id of a volume.
-  const isImage = ({ name, value }: CommandToken) => name !== undefined && isIsoImage(`${name}:${value.split(':')[0]}`);
+  const isImage = ({ name, value }: CommandToken) =>
+    name !== undefined && isIsoImage(`${name}:${value.split(':')[0]!}`);
   const nextOption = tokens.find((token) => token.from > firstWord.from && !isBare(token) && !isImage(token));
   const end = nextOption?.from ?? text.length;
   const words = tokens.filter(({ from }) => from >= firstWord.from && from < end);

@@ -56,7 +56,7 @@ function chooseDrive(image: string, drives: readonly CdDrive[]): CdDrive {
   if (chosen) return chosen;
   return throwRefusal('conflict', {
     why: `None of its CD drives is empty: ${drives.map(({ key, medium }) => `${key} has ${medium}`).join(', ')}`,
-    next: `choose one, as in cdrom:${drives[0]?.key}=${image}`,
+    next: `choose one, as in cdrom:${drives[0]!.key}=${image}`,
   });
 }
 
@@ -68,7 +68,7 @@ async function findImage(typed: string, { context: { reader }, guest: { node } }
   const named = exact.length > 0 ? exact : found.filter((volid) => nameOf(volid).toLowerCase() === typed.toLowerCase());
   const shared = named.filter((volid) => storages.some(({ id, shared }) => shared && volid.startsWith(`${id}:`)));
   const [image, other] = shared.length > 0 ? shared : named;
-  if (other)
+  if (image && other)
     throwRefusal('conflict', {
       why: `Several images have that name: ${listAtMost(named, MOST_NAMES)}`,
       next: `choose one, as in cdrom:${image}`,

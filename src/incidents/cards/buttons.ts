@@ -125,8 +125,9 @@ function withJointReplications(offers: readonly CommandOffer[]): readonly Comman
   return [...byRequest.values()].flatMap((same) => {
     const [first] = same;
     const vmids = [...new Set(same.map(({ options }) => options['vmid']))].slice(0, MAX_GUESTS_PER_REQUEST);
-    if (!first || vmids.length < 2) return same;
-    const label = `Replicate ${vmids.length} guests to ${first.options['target']}`;
+    const target = first?.options['target'];
+    if (!first || !target || vmids.length < 2) return same;
+    const label = `Replicate ${vmids.length} guests to ${target}`;
     return [{ ...first, label, options: { ...first.options, vmid: vmids.join(',') } }];
   });
 }
