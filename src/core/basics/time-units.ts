@@ -16,3 +16,6 @@ export function toMs(seconds: number): number {
 export function toSeconds(ms: number): number {
   return ms / 1000;
 }
+
+/** In epoch seconds. A full minute stays as it is. */
+export const nextFullMinute = (at: number): number => Math.ceil(at / MINUTE) * MINUTE;

@@ -212,7 +212,8 @@ export const stories: readonly HaStory[] = [
   {
     title: 'a lost node is there again while HA still fences it',
     timeline: backWhileFenced(),
-    truth: [...BOTH, 'node-back ovh2', ...LOST],
+    // Its replication is due while it is back, and it does not say whether that has begun.
+    truth: ['disk-in-doubt 103', ...BOTH, 'node-back ovh2', ...LOST],
   },
   {
     title: 'a node in maintenance reboots in order with a guest that could not leave',

@@ -17,7 +17,7 @@ test('a node in maintenance that is not back 15 minutes after its reboot is lost
 
 test('a node that is there again while HA fences it is one trouble, with the loss and downtime of its death', () => {
   const { news, final } = story('a lost node is there again while HA still fences it');
-  expect(new Set(news.map(({ incident }) => incident))).toEqual(new Set(['node/ovh2']));
+  expect(new Set(news.map(({ incident }) => incident))).toEqual(new Set(['node/ovh2', 'guest/103/disk-in-doubt']));
   expect(news.filter(({ kind }) => kind === 'node-back')).toHaveLength(1);
   expect(news.at(-1)).toMatchObject({ kind: 'node-back', startedAt: T0 + 47 });
   const loss = { 103: [0, 0], 110: [247, 257] };
