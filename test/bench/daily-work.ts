@@ -23,6 +23,7 @@ const LINES: Readonly<Record<string, RegExp>> = {
   top: /^3 nodes, all up/,
   'top ovh1': /^Node ovh1 is up/,
   'top ovh1 at:2h': /^The busiest guests on/,
+  'set 303 cdrom:debian-13.1.0-amd64-netinst.iso': /needed: change CD medium of VM 303/,
   'console 300': /^Console of/,
   'snapshot list': /^\d+ snapshots of \d+ guests: /,
   'snapshot delete tag:windows prepatch': /^Approval needed: delete snapshot prepatch of \d+ guests/,
@@ -62,6 +63,7 @@ async function openSite(count: number): Promise<Simulator> {
   // A backup that is older than its VM would be opened, since it may be an earlier guest's.
   for (const { config } of simulator.world.state.guests.values())
     if (config['meta']) config['meta'] = 'creation-qemu=10.0.2,ctime=1700000000';
+  simulator.world.guest(303)!.config['ide2'] = 'none,media=cdrom';
   simulator.backups.addRunOfEachJob(lastNightOf(simulator.world));
   const access = {
     urls: simulator.urls,
