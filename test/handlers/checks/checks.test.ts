@@ -160,7 +160,14 @@ const CHANGES = {
   'resize-disk': change.resizeDisk(),
   'restore-file': change.restoreFile(),
   'undo-file': change.undoFile(),
-  'give-access': { kind: 'access', how: 'give', vmid: 103, does: ['gives-access'], countsAs: [] } as PlanChange,
+  'give-access': {
+    kind: 'access',
+    how: 'give',
+    givenTo: 'alice',
+    vmid: 103,
+    does: ['gives-access'],
+    countsAs: [],
+  } as PlanChange,
   'join-job': change.joinJob(),
   retention: change.setRetention(),
   schedule: change.setSchedule(),
@@ -220,6 +227,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'kept-disks': 'destroy replace remove-disk',
   'kept-off': `start ${MOVES} recover create ${RESTORES} job-add job-run job-enable ${HA_STAYS} ha-remove rule-set
     rule-remove node-reboot node-shutdown node-return maintenance-on maintenance-off download`,
+  leaver: 'give-access',
   'leaves-gateway': `${MOVES} recover restore restore-vm`,
   lock: EVERY,
   'mirrored-disks': 'move move-by-ha',

@@ -67,6 +67,7 @@ export function planningOf({
     people: { identify: () => ({ person: alice, ...identity }) },
     store: {
       setting: async () => undefined,
+      keptRecords: async () => [],
       reserved: () => [],
       requests: async () => [sample(), sample({ id: 'r2', cluster: 'lab' })],
       searchAudit: () => ['off', 'lab'].map((cluster) => ({ body: { cluster } })),

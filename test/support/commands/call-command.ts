@@ -140,6 +140,8 @@ const clock = clockAt();
 export interface Around {
   readonly defaults?: Defaults;
   readonly bot?: BotLocation;
+  /** Everybody who is asked about has left the chat. */
+  readonly hasDeparted?: boolean;
   readonly reserved?: readonly string[];
   /** Epoch milliseconds. */
   readonly now?: number;
@@ -215,7 +217,7 @@ export function planContext(world: FakeWorld, around: Around = {}): PlanContext 
     asker: around.asker ?? alice,
     factor: async (person) => around.factors?.[person],
     rolesOf: async () => around.roles ?? [],
-    hasDeparted: async () => false,
+    hasDeparted: async () => around.hasDeparted ?? false,
     departureOf: async () => ({ unlinked: [] }),
     removed: { has: () => !!around.removal, recordsOf: () => [around.removal ?? []].flat(), accountsOf: () => [] },
     clock: clockAt(around.now),

@@ -43,7 +43,7 @@ test.each<Row>([
   ['lacks an excluded disk that only its config shows', lacks('unfit', /ovh3 has no copy of mp0/), disks(103, { mp0: 'local-zfs:subvol-103-disk-1,mp=/srv,replicate=0' })],
   ['has that disk if syncoid sends it', [], disks(103, { mp0: 'local-zfs:subvol-103-disk-1,mp=/srv,replicate=0' }), seen(sent({}, { ...EXCLUDED, key: 'mp0' }))],
   ['does not help on a node without its bridge', lacks('unfit', /ovh3 has no bridge/), noBridge('ovh3')],
-  ['does not help if HA may choose another node', lacks('unfit', /ovh2 has no copy/), underHa(103)],
+  ['does not help if HA may choose another node', lacks('unfit', /ovh2 has no replica/), underHa(103)],
   ['lacks only the one that nobody sends', lacks('old', /but no copy of mp0$/, { isByChoice: true }), seen(unsent(EXCLUDED), sent({}, EXCLUDED))],
 ])('the copy of a guest with a job %s', (_name, expected, ...given) =>
   expectOutcome(lackOf103, expected, seen(), ...given),

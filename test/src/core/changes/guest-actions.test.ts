@@ -26,6 +26,7 @@ const written = ({ action, risk }: GuestAction) => `${action}${MARKS[risk]}`;
 // biome-ignore format: this is a table
 const COUNTS_AS: Readonly<Record<string, Readonly<Record<number, string>>>> = {
   'backup add': { 110: 'backup.cover' },
+  'backup exclude': { 103: 'backup.remove! rules.except' },
   clone: { 100: 'ct.create! ct.restore!', 103: 'ct.restore! snapshot.create' },
   'clone, of a VM': { 100: 'vm.create! vm.restore!', 200: 'vm.restore!' },
   'ct recover': { 117: 'ct.recover! ct.start replication.disable' },
@@ -42,6 +43,7 @@ const COUNTS_AS: Readonly<Record<string, Readonly<Record<number, string>>>> = {
   'node update': { 103: 'ct.migrate!', 110: 'ct.start' },
   'person remove': { 103: 'ssh.revoke', 110: 'ssh.revoke' },
   'replication renew': { 103: 'replication.add replication.remove!' },
+  'rules except': { 117: 'rules.except' },
   'rules fix': { 110: 'backup.cover replication.add' },
   set: { 110: 'alert.silence' },
   'set, of a VM’s hardware': { 200: 'vm.resize' },
