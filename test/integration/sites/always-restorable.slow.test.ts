@@ -109,7 +109,8 @@ async function follow(world: World, line: string) {
       if (buttons.some((label) => /^(Confirm|Run it)…$/.test(label))) await alice.confirms(plan.target.id);
       else if (!buttons.includes('Approve')) await alice.runsIt(card);
       if (buttons.includes('Approve')) await oscar.clicks('Approve', card);
-      expect(await endOf(world, command), `${line} ${pressed.join()}`).toMatchObject({ state: 'done' });
+      const { note, state } = await endOf(world, command);
+      expect(state, `${line} ${pressed.join()}: ${note}`).toBe('done');
     }
     const next = labels(card).find((label) => WAYS_ON.includes(label));
     if (!next) return { pressed, refusal: isPlan ? undefined : slack.visibleText(card), card };
@@ -153,6 +154,8 @@ test.each<Source>(['NFS', 'unverified', 'verified', 'verifying at once', 'encryp
     for (const [n, { guest, size, schedule, aim }] of CELLS.entries()) {
       backupJobs.get('all')!.schedule = schedule;
       prepare(world, source, guest, FREE[size], lastNight + n);
+      // Tasks are dated in seconds, so the start by the last overwrite would count as one during this one's backup.
+      if (aim === 'overwrite') world.tasks.passes(1000);
       const name = `${aim} of a ${size} ${guest.kind} on ${guest.storage}, job at ${schedule}`;
       ends.push(`${name}: ${await tryCell(world, aim, guest)}`);
       expected.push(`${name}: ${expectedEnd(source, aim, guest, size)}`);
