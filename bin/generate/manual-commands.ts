@@ -16,6 +16,8 @@ export function commandsPage(): string {
   return [listOfLinks(entries), commonOptionsSection(common), ...sections].join('\n\n');
 }
 
+const OPTION_HEADINGS = ['Option', 'Meaning'];
+
 /** An option that means the same in this many entries is explained once. */
 const COMMON_FROM = 3;
 
@@ -32,7 +34,7 @@ function commonOptions(entries: readonly Entry[]): CommonOptions {
 
 function commonOptionsSection(common: CommonOptions): string {
   const rows = [...common].sort(([a], [b]) => a.localeCompare(b, 'en')).map(([name, says]) => [`\`${name}:\``, says]);
-  return `## Common options\n\nThe commands below only name these.\n\n${markdownTable(['Option', 'What it is'], rows)}`;
+  return `## Common options\n\nThe commands below only name these.\n\n${markdownTable(OPTION_HEADINGS, rows)}`;
 }
 
 /** One line for each first word that several commands share, such as `backup`, and a last one for all others. */
@@ -98,26 +100,50 @@ function entrySection(entry: Entry, common: CommonOptions): string {
   const { shared = [], own = [] } = Object.groupBy(optionRows(entry), ({ name, says }) =>
     common.get(name) === says ? 'shared' : 'own',
   );
-  const named = shared.map(({ name, needed }) => `\`${name}:\`${needed && ` (${needed.replace('yes', 'needed')})`}`);
-  if (named.length > 0) parts.push(`Takes ${named.join(', ')}.`);
-  const rows = own.map(({ name, needed, says }) => [`\`${name}:\``, needed, says]);
-  if (rows.length > 0) parts.push(markdownTable(['Option', 'Needed', 'What it is'], rows));
-  const spellings = entry.flatMap(otherSpellings).map((text) => `\`${text}\``);
+  if (shared.length > 0) parts.push(`Takes ${shared.map(labelOf).join(', ')}.`);
+  const rows = own.map((option) => [labelOf(option), option.says]);
+  if (rows.length > 0) parts.push(markdownTable(OPTION_HEADINGS, rows));
+  const spellings = withoutVariants(entry.flatMap(otherSpellings)).map((text) => `\`${text}\``);
   if (spellings.length > 0) parts.push(`Also understood: ${spellings.join(', ')}.`);
   return parts.join('\n\n');
 }
 
-function optionRows(entry: Entry) {
+interface OptionRow {
+  readonly name: string;
+  readonly needed: string;
+  readonly says: string;
+}
+
+const labelOf = ({ name, needed }: OptionRow): string => `\`${name}:\`${needed && ` (${needed})`}`;
+
+function optionRows(entry: Entry): readonly OptionRow[] {
   const names = new Set(entry.flatMap(({ options }) => Object.keys(options)));
   return [...names].map((name) => {
     const cell = (textOf: (option: CommandOption) => string) =>
       describe(entry, ({ options }) => options[name] && textOf(options[name]));
     return {
       name,
-      needed: cell(({ schema }) => (schema.safeParse(undefined).success ? '' : 'yes')),
-      says: cell(({ summary, choices }) => (choices ? `${summary} (${choices.join(', ')})` : summary)),
+      needed: cell(({ schema }) => (schema.safeParse(undefined).success ? '' : 'needed')),
+      // A container or VM is a guest, and the entry's title says which kinds it takes.
+      says: cell(explainOption).replace(/^(Number or name of the) container or VM$/, '$1 guest'),
     };
   });
+}
+
+/** The choices follow the summary, unless that has just listed them. */
+function explainOption({ summary, choices }: CommandOption): string {
+  return !choices || summary.endsWith(choices.join(' or ')) ? summary : `${summary} (${choices.join(', ')})`;
+}
+
+/** Keeps one of the lines that differ only in the order of their flags, in dashes, or in a `1` behind a flag. */
+function withoutVariants(spellings: readonly string[]): readonly string[] {
+  const wordsOf = (text: string) =>
+    text
+      .replaceAll(/( -[\w-]+) 1\b/g, '$1')
+      .split(/ -*/)
+      .sort()
+      .join(' ');
+  return [...Map.groupBy(spellings, wordsOf).values()].flatMap((variants) => variants.slice(0, 1));
 }
 
 /** A command also answers to its name in earlier releases, and to what people type on a node. */

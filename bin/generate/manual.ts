@@ -33,9 +33,16 @@ function schedulesTable(): string {
   return markdownTable(['Schedule', 'What it does', 'When', 'Requests a day'], rows);
 }
 
+/** Codes that no plan has any more are only named, below the table. */
 function dangersTable(): string {
-  const rows = Object.entries(PLAN_DANGER_CODES).map(([code, [rank, meaning]]) => [`\`${code}\``, rank, meaning]);
-  return markdownTable(['Code', 'Rank', 'Meaning'], rows);
+  const all = Object.entries(PLAN_DANGER_CODES).map(
+    ([code, [rank, meaning]]) => [`\`${code}\``, rank, meaning] as const,
+  );
+  const { current = [], retired = [] } = Object.groupBy(all, ([, , meaning]) =>
+    meaning.startsWith('No new plan has it.') ? 'retired' : 'current',
+  );
+  const names = retired.map(([code]) => code).join(', ');
+  return `${markdownTable(['Code', 'Rank', 'Meaning'], current)}\n\nPolicies may also name ${names}, which no new plan has.`;
 }
 
 const WEEKDAYS: Readonly<Record<string, string>> = { 1: 'Monday' };

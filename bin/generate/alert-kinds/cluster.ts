@@ -42,13 +42,13 @@ export const NODES = {
     ['A node killed a process for lack of memory (SSH).', ['warning', 'error'], 'After 25 h without a kill.'],
   ],
   'host-back': { reports: 'Everything works 5 min after a node has started.' },
-  'host-ok': { reports: 'The end of `host-trouble`.' },
+  'host-ok': { ends: ['host-trouble'] },
   'quorum-lost': [['The cluster has no quorum.', 'critical', 'It has quorum.']],
-  'quorum-restored': { reports: 'The end of `quorum-lost`.' },
+  'quorum-restored': { ends: ['quorum-lost'] },
   'cluster-split': [
     ['Both sides of a cut link have quorum, as with `two_node`.', 'critical', 'They have joined, or one side is off.'],
   ],
-  'cluster-joined': { reports: 'The end of `cluster-split`.' },
+  'cluster-joined': { ends: ['cluster-split'] },
   'qdevice-lost': [
     [
       'A node lacks the QDevice’s vote in two checks in a row.',
@@ -56,7 +56,7 @@ export const NODES = {
       'It has the vote, or the QDevice was removed.',
     ],
   ],
-  'qdevice-back': { reports: 'The end of `qdevice-lost`.' },
+  'qdevice-back': { ends: ['qdevice-lost'] },
   'votes-unexpected': [
     [
       'Votes were changed in the Corosync config, or lowered with `pvecm expected`.',
@@ -64,9 +64,9 @@ export const NODES = {
       'They are restored. A changed config is accepted after a day.',
     ],
   ],
-  'votes-expected': { reports: 'The end of `votes-unexpected`.' },
+  'votes-expected': { ends: ['votes-unexpected'] },
   'link-down': [['A Corosync link is down in two checks in a row (SSH).', 'warning', 'The link is up.']],
-  'link-up': { reports: 'The end of `link-down`.' },
+  'link-up': { ends: ['link-down'] },
 } satisfies KindDescriptions;
 
 export const HA = {
@@ -95,8 +95,8 @@ export const HA = {
     ],
   ],
   'ha-disarmed': [['HA is disarmed.', 'notice', 'HA is armed.']],
-  'ha-can-start': { reports: 'The end of `ha-may-not-start`.' },
-  'ha-armed': { reports: 'The end of `ha-disarmed`.' },
+  'ha-can-start': { ends: ['ha-may-not-start'] },
+  'ha-armed': { ends: ['ha-disarmed'] },
   'ha-failback': { reports: 'HA moved a guest back to its preferred node.' },
   'ha-master-changed': { reports: 'Another node became the HA master.' },
   'planned-migration': { reports: 'An HA guest was migrated on purpose.' },
@@ -194,9 +194,9 @@ export const GUESTS = {
     ],
   ],
   'guest-up': { reports: 'A guest runs or responds again, or is no longer locked.' },
-  'guest-service-ok': { reports: 'The end of `guest-service-failed` or `guest-out-of-memory`.' },
-  'site-ok': { reports: 'The end of `site-down`.' },
-  'certificate-ok': { reports: 'The end of `certificate-expiring`.' },
+  'guest-service-ok': { ends: ['guest-service-failed', 'guest-out-of-memory'] },
+  'site-ok': { ends: ['site-down'] },
+  'certificate-ok': { ends: ['certificate-expiring'] },
   'ct-created': { reports: 'A container or VM was created or destroyed outside Bascule.' },
 } satisfies KindDescriptions;
 
@@ -249,21 +249,21 @@ export const BACKUPS = {
   ],
   'backup-succeeded': { reports: 'A backup job succeeded.' },
   'backup-succeeded-with-warnings': { reports: 'A backup job succeeded with warnings.' },
-  'backup-node-died': { reports: 'Nothing. The name is accepted, but this event is reported as `backup-aborted`.' },
-  'backup-covered': { reports: 'The end of `backup-not-covered`.' },
-  'system-disk-included': { reports: 'The end of `system-disk-left-out`.' },
-  'safety-backup-protected': { reports: 'The end of `safety-backup-at-risk`.' },
-  'backup-recent': { reports: 'The end of `backup-too-old` or `backup-hangs`.' },
+  'backup-node-died': { reportedAs: 'backup-aborted' },
+  'backup-covered': { ends: ['backup-not-covered'] },
+  'system-disk-included': { ends: ['system-disk-left-out'] },
+  'safety-backup-protected': { ends: ['safety-backup-at-risk'] },
+  'backup-recent': { ends: ['backup-too-old', 'backup-hangs'] },
   'backup-verify-finished': { reports: 'A verify job succeeded.' },
   'backup-of-test-copy': {
     reports: 'A job has backed up the copy of a `backup test`. It is listed until you delete it.',
   },
-  'backup-test-passed': { reports: 'The end of `backup-test-failed`.' },
-  'mount-backed-up': { reports: 'The end of `mount-not-backed-up`.' },
+  'backup-test-passed': { ends: ['backup-test-failed'] },
+  'mount-backed-up': { ends: ['mount-not-backed-up'] },
   'backup-sync-finished': { reports: 'A sync job succeeded.' },
   'datastore-gc-finished': { reports: 'Garbage collection succeeded.' },
   'datastore-prune-finished': { reports: 'A prune job succeeded.' },
-  'system-backup-ok': { reports: 'The end of `system-backup-missing`.' },
+  'system-backup-ok': { ends: ['system-backup-missing'] },
 } satisfies KindDescriptions;
 
 export const REPLICATION = {
@@ -291,7 +291,7 @@ export const REPLICATION = {
   'replication-direction-switched': { reports: 'A job was reversed, because its guest has moved.' },
   'replication-job-created': { reports: 'A replication job was created.' },
   'replication-job-removed': { reports: 'A replication job was removed.' },
-  'copy-ok': { reports: 'The end of `copy-stale`.' },
+  'copy-ok': { ends: ['copy-stale'] },
 } satisfies KindDescriptions;
 
 export const MONITORING = {
@@ -311,7 +311,7 @@ export const MONITORING = {
       'The request is closed.',
     ],
   ],
-  'schedule-unblocked': { reports: 'The end of `schedule-blocked`.' },
+  'schedule-unblocked': { ends: ['schedule-blocked'] },
   'not-monitored': [
     ['`pvestatd` hangs, or guests or tasks cannot be listed, for 5 min.', 'error', 'The check works.'],
     ['A token lacks a right that monitoring needs.', ['warning', 'error'], 'It has the right.'],
@@ -347,10 +347,10 @@ export const MONITORING = {
   ],
   'system-mail': [['A webhook forwards a mail to root, for example from smartd.', ['notice', 'error'], AFTER_A_DAY]],
   'unparseable-notification': [['A webhook could not be understood.', 'warning', AFTER_A_DAY]],
-  'cluster-seen': { reports: 'The end of `cluster-blind`.' },
-  'monitored-again': { reports: 'The end of `not-monitored`.' },
-  'ssh-access-ok': { reports: 'The end of `ssh-access-wrong`.' },
-  'bot-ok': { reports: 'The end of `bot-trouble`.' },
+  'cluster-seen': { ends: ['cluster-blind'] },
+  'monitored-again': { ends: ['not-monitored'] },
+  'ssh-access-ok': { ends: ['ssh-access-wrong'] },
+  'bot-ok': { ends: ['bot-trouble'] },
   'updates-available': { reports: 'Package updates are available.' },
   test: { reports: 'A test notification.' },
 } satisfies KindDescriptions;

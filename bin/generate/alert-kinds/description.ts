@@ -4,8 +4,15 @@ import type { Severity } from '../../../src/core/alerts/severity.ts';
 /** One reason for which a kind is reported. Two severities are the lowest and the highest that it can have. */
 export type AlertCase = readonly [when: string, severity: Severity | readonly [Severity, Severity], ends: string];
 
-/** A kind either opens alerts, or reports an event that is no problem of its own, such as the end of an alert. */
-export type KindDescription = readonly AlertCase[] | { readonly reports: string };
+/**
+ * A kind opens alerts, reports an event that is no problem of its own, or ends the alerts of other kinds. A name that
+ * is only accepted says under which kind its event is reported.
+ */
+export type KindDescription =
+  | readonly AlertCase[]
+  | { readonly reports: string }
+  | { readonly ends: readonly NewsKind[] }
+  | { readonly reportedAs: NewsKind };
 
 export type KindDescriptions = Readonly<Partial<Record<NewsKind, KindDescription>>>;
 

@@ -22,22 +22,40 @@ type UndescribedKind = Exclude<NewsKind, KeysOfEach<(typeof SECTIONS)[keyof type
 const sections: [UndescribedKind] extends [never] ? Readonly<Record<string, KindDescriptions>> : UndescribedKind =
   SECTIONS;
 
-/** A table of alerts for each section, and then one of the kinds that open no alert. */
+/** A table of alerts for each section, and then the kinds that open no alert. */
 export function alertKindTables(): string {
   const alerts = Object.entries(sections).map(([title, kinds]) => {
     const rows = Object.entries(kinds).flatMap(([kind, description]) => alertRows(kind, description));
     return `## ${title}\n\n${markdownTable(['Kind', 'Raised when', 'Severity', 'Ends when'], rows)}`;
   });
-  const events = Object.values(sections)
-    .flatMap((kinds) => Object.entries(kinds))
-    .flatMap(([kind, description]) => ('reports' in description ? [[`\`${kind}\``, description.reports]] : []));
-  const introduction = 'These kinds appear in the thread of an open alert or in the daily report.';
-  return [...alerts, '## Other events', introduction, markdownTable(['Kind', 'Reports'], events)].join('\n\n');
+  return [...alerts, otherEventsSection()].join('\n\n');
 }
 
+function otherEventsSection(): string {
+  const kinds = Object.values(sections).flatMap((section) => Object.entries(section));
+  const events = kinds.flatMap(([kind, about]) => ('reports' in about ? [[code(kind), about.reports]] : []));
+  const ends = kinds.flatMap(([kind, about]) =>
+    'ends' in about ? [[code(kind), about.ends.map(code).join(', ')]] : [],
+  );
+  const unused = kinds.flatMap(([kind, about]) =>
+    'reportedAs' in about
+      ? [`${code(kind)} is accepted, but that event is reported as ${code(about.reportedAs)}.`]
+      : [],
+  );
+  return [
+    '## Other events',
+    'These kinds appear in the thread of an open alert or in the daily report.',
+    markdownTable(['Kind', 'Reports'], events),
+    markdownTable(['Kind', 'Reports the end of'], ends),
+    ...unused,
+  ].join('\n\n');
+}
+
+const code = (kind: string): string => `\`${kind}\``;
+
 function alertRows(kind: string, description: KindDescription): readonly (readonly string[])[] {
-  if ('reports' in description) return [];
-  return description.map(([when, severity, ends]) => [`\`${kind}\``, when, formatSeverity(severity), ends]);
+  if (!('length' in description)) return [];
+  return description.map(([when, severity, ends]) => [code(kind), when, formatSeverity(severity), ends]);
 }
 
 const formatSeverity = (severity: AlertCase[1]): string => [severity].flat().join(' to ');

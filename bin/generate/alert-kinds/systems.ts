@@ -84,13 +84,13 @@ export const STORAGE = {
     ['A container’s disk is mounted read-only against its config (SSH).', 'error', 'It is writable.'],
     ['A shared volume group is 80 % full (SSH).', 'warning', 'It has room.'],
   ],
-  'storage-ok': { reports: 'The end of `storage-full` or `storage-offline`.' },
-  'disk-ok': { reports: 'The end of `disk-full`.' },
-  'share-ok': { reports: 'The end of `share-trouble`.' },
-  'zfs-ok': { reports: 'The end of `zfs-degraded`.' },
-  'drive-ok': { reports: 'The end of `drive-trouble`.' },
-  'ceph-ok': { reports: 'The end of `ceph-health`.' },
-  'san-ok': { reports: 'The end of `san-trouble`.' },
+  'storage-ok': { ends: ['storage-full', 'storage-offline'] },
+  'disk-ok': { ends: ['disk-full'] },
+  'share-ok': { ends: ['share-trouble'] },
+  'zfs-ok': { ends: ['zfs-degraded'] },
+  'drive-ok': { ends: ['drive-trouble'] },
+  'ceph-ok': { ends: ['ceph-health'] },
+  'san-ok': { ends: ['san-trouble'] },
 } satisfies KindDescriptions;
 
 export const NETWORK = {
@@ -118,7 +118,7 @@ export const NETWORK = {
     ['The certificate of the API or its CA expires within 14 days.', ['warning', 'error'], 'It is renewed.'],
     ['There is no new etcd snapshot for 2 days.', 'warning', 'There is a new one.'],
   ],
-  'network-ok': { reports: 'The end of `network-trouble`.' },
-  'vpn-ok': { reports: 'The end of `vpn-trouble`.' },
-  'kubernetes-ok': { reports: 'The end of `kubernetes-trouble`.' },
+  'network-ok': { ends: ['network-trouble'] },
+  'vpn-ok': { ends: ['vpn-trouble'] },
+  'kubernetes-ok': { ends: ['kubernetes-trouble'] },
 } satisfies KindDescriptions;
