@@ -48,7 +48,7 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
     test: 'each code opens one request',
   },
   {
-    claim: 'Five wrong codes lock the account and raise an alert',
+    claim: 'Repeated wrong codes lock the account and raise an alert',
     file: 'test/src/access/second-factor.slow.test.ts',
     test: 'five wrong codes',
   },
