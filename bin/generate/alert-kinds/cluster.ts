@@ -211,7 +211,7 @@ export const BACKUPS = {
       'It ends.',
     ],
   ],
-  'backup-too-old': [['A guest has no usable backup of the last 26 h (`watch.backupTooOld`).', 'warning', BACKED_UP]],
+  'backup-too-old': [['A guest has no [recent, usable backup](what-is-checked.md#age).', 'warning', BACKED_UP]],
   'backup-not-covered': [['A guest is in no backup job. New guests get a day.', 'warning', 'It is in a job.']],
   'system-disk-left-out': [
     ['A backup or replica lacks the disk that its guest starts from.', 'warning', 'The newest one has that disk.'],
