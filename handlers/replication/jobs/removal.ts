@@ -1,11 +1,11 @@
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { freeUnlessNamedLine } from '../../../src/core/operations/guest/set-aside.ts';
 import { listReplica, type ReplicaLeft } from '../../../src/core/operations/replica-removal.ts';
 import type { PlannedStep } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
-import { quoteForShell } from '../../../src/core/text/shell-word.ts';
 import { asOptional } from '../../../src/core/waiting/bystanders.ts';
 import { blocksReplication, describeMissingSnapshot, readDisksOnNode } from '../../guest/disks-on-node.ts';
 import type { FoundReplicationJob } from './existing-job.ts';
@@ -40,7 +40,8 @@ export function describeReplicaLeft({ volumes }: ReplicaLeft, target: string, vm
   const { gone, stayed } = volumes;
   const deleted = gone.length > 0 ? [`Deleted on ${target}: ${gone.join(', ')}.`] : [];
   if (stayed.length === 0) return [...deleted, `No old volume of the guest is left on ${target}.`];
-  const lines = stayed.map((volid) => `pvesm free ${quoteForShell(volid)}`).join(' && ');
+  // The job may have led to the kept disks of a restored guest.
+  const lines = stayed.map((volid) => freeUnlessNamedLine(volid, target)).join('; ');
   return [
     ...deleted,
     `Still on ${target}: ${stayed.join(', ')}. Proxmox deletes only what the job has copied.`,

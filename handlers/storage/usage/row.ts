@@ -15,6 +15,8 @@ export interface UsageRow {
   readonly atLeast?: true;
   /** It could be deleted: why, and how. `offer` is a button, and `type` holds the lines to type on its node. */
   readonly go?: { readonly why: string; readonly offer?: CommandOffer; readonly type?: readonly string[] };
+  /** It may be an old disk that is kept since a restore. These lines find that out, and delete it only if it is not. */
+  readonly unlessKept?: readonly string[];
   /** It seems unused, and this is why that is not certain. */
   readonly doubt?: string;
 }

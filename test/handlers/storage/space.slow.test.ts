@@ -35,16 +35,16 @@ describe('storage space', () => {
     expect(card.title).toBe('Storage 54 % full: local-zfs on ovh3, 412 GiB free');
     expect(card.table?.rows).toEqual([
       ['up to 80 GiB', 'Disks of 200 win', ''],
-      ['up to 50 GiB', 'Old copy of 117 wiki', 'yes'],
-      ['up to 30 GiB', 'Unused disk of 200 win', 'yes'],
-      ['up to 20 GiB', 'Disks of 130, which no longer exists', 'yes'],
+      ['up to 50 GiB', 'Old copy of 117 wiki', 'unknown'],
+      ['up to 30 GiB', 'Unused disk of 200 win', 'unknown'],
+      ['up to 20 GiB', 'Disks of 130, which no longer exists', 'unknown'],
       ['up to 8 GiB', 'Replica of 103 robotoff', ''],
     ]);
     expect(card.code?.[0]).toContain('pvesm free local-zfs:subvol-130-disk-0');
     expect(card.code?.[0]).not.toContain('subvol-103');
     // A guest may have run from its copy until that node failed.
     expect(card.code?.[0]).toMatch(
-      /written .*pvesm path local-zfs:subvol-117-disk-0 .* keep it.*\npvesm free local-zfs:subvol-117-disk-0/,
+      /written .*pvesm path local-zfs:subvol-117-disk-0 .* keep it.*\ngrep .* pvesm free local-zfs:subvol-117-disk-0/,
     );
   });
 
@@ -96,7 +96,7 @@ describe('storage space', () => {
       const { table } = await shown({
         volumes: [{ ...volumes[0]!, storage: 'tank', volid: 'tank:subvol-999-disk-0' }],
       });
-      expect(table?.rows).toEqual([['up to 2 GiB', 'Disks of 999, which no longer exists', 'yes']]);
+      expect(table?.rows).toEqual([['up to 2 GiB', 'Disks of 999, which no longer exists', 'unknown']]);
     });
 
     test('is not offered when a snapshot of a hidden guest names it', async () => {

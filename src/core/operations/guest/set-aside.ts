@@ -3,8 +3,10 @@ import type { LostGuest, LostGuestArgs, NodeReader } from '../../node-program/no
 import type { PlannedStep, RecordWrite } from '../../plans/plan.ts';
 import { parseGuestSetup } from '../../pve/guest-config.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
+import { volumeName } from '../../pve/volume-use.ts';
 import { isCdOrCloudInit } from '../../pve/volumes.ts';
 import { SET_ASIDE_RECORDS, type SetAside, setAsideKey } from '../../store/set-aside.ts';
+import { quoteForShell } from '../../text/shell-word.ts';
 import { nodeCall } from '../../verbs/call.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../node-verb.ts';
 import { recordStep } from '../record.ts';
@@ -91,4 +93,14 @@ export function setAsideLine(guests: readonly Pick<GuestRef, 'vmid' | 'type' | '
   const number = 'n=1; while [ -e $g.conf.kept-$n -o -e $g.conf.kept-$n.fw ]; do n=$((n+1)); done; k=$g.conf.kept-$n';
   const keep = 'cat ../firewall/$(basename $g).fw >$k.fw 2>/dev/null; mv -n $g.conf $k';
   return `cd /etc/pve/nodes && for g in ${configs.join(' ')}; do ${number}; ${keep}; done`;
+}
+
+/**
+ * What root types to delete a disk. If a config names it, a kept one or a snapshot included, the line prints that and
+ * deletes nothing. `node` has the disk, and is undefined on shared storage, where the configs of all nodes count.
+ */
+export function freeUnlessNamedLine(volid: string, node: string | undefined): string {
+  // A linked clone is written with or without its base.
+  const pattern = quoteForShell(`${volid.split(':')[0]}:.*${volumeName(volid)}`);
+  return `grep -sw ${pattern} /etc/pve/nodes/${node ?? '*'}/*/*.conf* || pvesm free ${quoteForShell(volid)}`;
 }
