@@ -27,7 +27,8 @@ export function adviceToGoOnAlone(
   const check = `Make sure that ${areOff} really off, or guests could run twice and damage their data.`;
   // A phone shows each of these commands on one line.
   const force = cardText`Run as root on ${survivor}: ${asCode('pvecm expected 1')}${usesHa ? BREAK : ''}${byHa}`;
-  const start = cardText`Start the guests: ${asCode(`{root}recover ${missing[0] ?? 'NODE'}`)}`;
+  // Without quorum nothing can judge whether `recover` would start a guest. The node's alert does, once quorum is back.
+  const start = `A new alert about ${missing[0] ?? 'each node'} then shows whether its guests can start elsewhere, and how.`;
   const otherwise = cardText`${bold(`To go on with ${survivor} alone:`)}${BREAK}(1) ${check}${BREAK}(2) ${force}${BREAK}(3) ${start}${BREAK}A reboot undoes step 2. Then no guest starts, nor the bot if it runs there.`;
   const says = cardText`${bold('check power and network')}, and bring ${nodePart(missing)} back if you can.${BREAK}${otherwise}`;
   return { id: 'regain-quorum', says, needs: missing, otherwise };

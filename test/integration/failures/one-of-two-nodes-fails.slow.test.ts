@@ -5,7 +5,7 @@ import type { World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 const STEPS =
-  /\n\(1\) .*pve2 is really off.*run twice.*\n\(2\) .*on pve1: .?pvecm expected 1.*\n\(3\) .*recover.*\nA reboot undoes/s;
+  /\n\(1\) .*pve2 is really off.*run twice.*\n\(2\) .*on pve1: .?pvecm expected 1.*\n\(3\) A new alert about pve2.*\nA reboot undoes/s;
 
 async function passes(world: World, polls: number, seconds = 20): Promise<void> {
   for (let poll = 0; poll < polls; poll++) {

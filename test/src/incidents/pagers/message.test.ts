@@ -21,6 +21,9 @@ test('each step keeps its own line, and none is cut for the lines above it', () 
   const call = { state: 'alerting', round: 0, count: 1 } as const;
   const page = fitMessage(buildPagerMessage({ pager: 'phone', incident: of(news({})), call, card, root: '/pve ' }));
   expect(page.lines).toContain('(2) Run as root on pve1: pvecm expected 1');
-  expect(page.lines.slice(-2)).toEqual(['(3) Start the guests: /pve recover pve2', expect.stringMatching(/^A reboot/)]);
+  expect(page.lines.slice(-2)).toEqual([
+    expect.stringMatching(/^\(3\) .* and how\.$/),
+    expect.stringMatching(/^A reboot/),
+  ]);
   expect(page.footer).toMatch(/more lines/);
 });
