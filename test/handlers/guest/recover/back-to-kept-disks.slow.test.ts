@@ -156,3 +156,14 @@ test('going back counts as a shutdown and a restore, and is refused under HA and
   for (const action of ['vm.shutdown', 'vm.restore']) expect(judged).toContain(action);
   expect(judged).not.toContain('destroy');
 });
+
+test('under HA, the way that the refusal names leads back to the old disks', async () => {
+  const { world, cluster, old } = await restoreWithoutPve2();
+  await returnPve2(world);
+  cluster.state.ha.resources.set('vm:102', { sid: 'vm:102', type: 'vm', state: 'started' });
+  await world.oscar.says('recover 102 target:pve2');
+  const [advised = ''] = /ha remove \S+/.exec(await world.oscar.reads('VM 102 guest102 did not go back')) ?? [];
+  await run(world, advised);
+  await run(world, 'recover 102 target:pve2');
+  expect(diskInUse(world, 102)).toBe(old[1]);
+});
