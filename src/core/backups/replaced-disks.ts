@@ -1,5 +1,6 @@
 import { cachePerObject } from '../basics/cache-per-object.ts';
-import type { ClusterConnection } from '../cluster/cluster.ts';
+import type { ClusterConnection, ReplicationState } from '../cluster/cluster.ts';
+import { withOverrides } from '../cluster/reader-overrides.ts';
 import type { PlannedStep } from '../plans/plan.ts';
 import type { StepRecord } from '../plans/request.ts';
 import { readUpid } from '../pve/upid.ts';
@@ -20,7 +21,10 @@ export type ReplacedDisks = Readonly<Record<number, number>>;
 export const isCopyOfReplacedDisks = (replaced: ReplacedDisks | undefined, vmid: number, syncedAt: number): boolean =>
   syncedAt > 0 && syncedAt < (replaced?.[vmid] ?? 0);
 
-const load = async (store: Settings, cluster: string): Promise<ReplacedDisks> =>
+export const markReplacedDisks = (state: ReplicationState, replaced: ReplacedDisks | undefined): ReplicationState =>
+  isCopyOfReplacedDisks(replaced, state.guest, state.lastSync) ? { ...state, hasReplacedDisks: true } : state;
+
+export const loadReplacedDisks = async (store: Settings, cluster: string): Promise<ReplacedDisks> =>
   (await readJsonSetting<ReplacedDisks>(store, `replaced-disks/${cluster}`)) ?? {};
 
 const queueOf = cachePerObject((_store: object) => new KeyedQueue());
@@ -31,7 +35,7 @@ export async function noteReplacedDisks(store: Settings, cluster: string, { prob
   const at = readUpid(row.upid)?.start;
   if (at === undefined) return;
   await queueOf(store).run(cluster, async () => {
-    const replaced = { ...(await load(store, cluster)), [probe.vmid]: at };
+    const replaced = { ...(await loadReplacedDisks(store, cluster)), [probe.vmid]: at };
     await store.saveSetting(`replaced-disks/${cluster}`, JSON.stringify(replaced));
   });
 }
@@ -42,18 +46,16 @@ export function withReplacedDisks<C extends ClusterConnection>(connection: C, st
     ...connection,
     reader(recallGuest) {
       const reader = connection.reader(recallGuest);
-      const replicationState = reader.replicationState.bind(reader);
       let loaded: Promise<ReplacedDisks> | undefined;
-      const replacedDisks = () => (loaded ??= load(store, connection.name));
-      reader.replacedDisks = replacedDisks;
-      reader.replicationState = async (node) => {
-        const states = await replicationState(node);
-        const replaced = states.length > 0 ? await replacedDisks() : undefined;
-        return states.map((state) =>
-          isCopyOfReplacedDisks(replaced, state.guest, state.lastSync) ? { ...state, hasReplacedDisks: true } : state,
-        );
-      };
-      return reader;
+      const replacedDisks = () => (loaded ??= loadReplacedDisks(store, connection.name));
+      return withOverrides(reader, {
+        replacedDisks,
+        async replicationState(node) {
+          const states = await reader.replicationState(node);
+          const replaced = states.length > 0 ? await replacedDisks() : undefined;
+          return states.map((state) => markReplacedDisks(state, replaced));
+        },
+      });
     },
   };
 }

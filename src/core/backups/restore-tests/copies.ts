@@ -1,6 +1,7 @@
 import { cachePerObject } from '../../basics/cache-per-object.ts';
 import type { ClusterReader, Guest } from '../../cluster/cluster.ts';
 import type { GuestLocation } from '../../cluster/guest-lookup.ts';
+import { withOverrides } from '../../cluster/reader-overrides.ts';
 import { type RequestRecord, RUNNING_STATES } from '../../plans/request.ts';
 import type { Store } from '../../store/store.ts';
 import { BACKUP_TEST, copyOfTest } from './verdict.ts';
@@ -28,7 +29,7 @@ export function hideCopies(reader: ClusterReader, findCopies: () => Promise<read
     );
     return { hidden, others: hidden.length > 0 ? guests.filter((guest) => !hidden.includes(guest)) : guests };
   });
-  const overrides: Partial<ClusterReader> = {
+  return withOverrides(reader, {
     guests: async () => (await split(await reader.guests())).others,
     guestsOf: async (node) => (await split(await reader.guestsOf(node))).others,
     async nodes() {
@@ -45,13 +46,6 @@ export function hideCopies(reader: ClusterReader, findCopies: () => Promise<read
       const [volumes, copies] = await Promise.all([reader.contents(node, storage), findCopies()]);
       if (copies.length === 0) return volumes;
       return volumes.filter(({ content, vmid }) => content === 'backup' || !copies.some((copy) => copy.vmid === vmid));
-    },
-  };
-  // A reader has private fields, so its other methods must be called on the reader itself.
-  return new Proxy(reader, {
-    get(target, name: keyof ClusterReader) {
-      const member = overrides[name] ?? target[name];
-      return typeof member === 'function' ? member.bind(target) : member;
     },
   });
 }

@@ -5,21 +5,24 @@ import { longestGapBetweenRuns } from '../../../core/pve/calendar-event.ts';
 import { findReplicationCause, type ReplicationCause } from '../../../core/pve/replication-cause.ts';
 import {
   findLongRun,
+  hasMadeReplica,
   isRealSyncTime,
   isReplicaCurrent,
   type ReplicationHealth,
   type ReplicationQueue,
   type ReplicationRow,
+  replicationDeadline,
   replicationDueAt,
   replicationHealth,
 } from '../../../core/pve/replication-health.ts';
-import { replicationJobFrom, replicationStateFrom } from '../../../core/pve/replication-jobs.ts';
+import { replicationJobFrom } from '../../../core/pve/replication-jobs.ts';
 import {
   isReplicationNodeAway,
   isTargetUnreachable,
   lastSyncOfJob,
   type ReplicationJobMemory,
   skewOfReplicationSource,
+  stateOfJob,
 } from './job.ts';
 import { GRACE_AFTER_TARGET_RETURNS, isNodeJustBack, patienceWith } from './patience.ts';
 import { isRunHanging } from './progress.ts';
@@ -61,7 +64,7 @@ export interface ReplicaJudgement {
 /** Judges the replica of a job, and notes in its memory what later judgements depend on. */
 export function judgeReplica(job: ReplicationJobMemory, scene: ReplicaScene): ReplicaJudgement {
   const { at, queue, world } = scene;
-  const row = { ...replicationJobFrom(job.row), ...replicationStateFrom(job.row), queue };
+  const row = { ...replicationJobFrom(job.row), ...stateOfJob(job.row, world), queue };
   const health = replicationHealth(row, at - skewOfReplicationSource(row.source, world), world.limits.zone);
   if (health === 'overdue' || health === 'never-synced') job.wasLate = true;
   if (isReplicationNodeAway(row.target, world)) job.heldUntil = at + GRACE_AFTER_TARGET_RETURNS;
@@ -100,7 +103,7 @@ const isQueueHanging = ({ runner, at }: ReplicaScene): boolean =>
 
 function isFirstRunMoving(scene: ReplicaScene): boolean {
   const { running } = scene.queue;
-  if (!running || isRealSyncTime(running.lastSync) || isQueueHanging(scene)) return false;
+  if (!running || hasMadeReplica(running) || isQueueHanging(scene)) return false;
   return scene.at - running.lastTry < LONGEST_FIRST_RUN;
 }
 
@@ -127,7 +130,12 @@ function excusesOf(job: ReplicationJobMemory, found: Finding, scene: ReplicaScen
     if (!row.running) return excuses;
   }
   const due = isRealSyncTime(row.lastSync) ? replicationDueAt(row, world.limits.zone) + skew : firstRunDueAt(job, skew);
-  if (health === 'never-synced') excuses.push(excuse('its first run', due));
+  if (health === 'never-synced') {
+    // An overwrite leaves the job's schedule as it was, so its next run is no later than any other.
+    const afterRestore = () =>
+      excuse('its first run after a restore', replicationDeadline(row, world.limits.zone) + skew);
+    excuses.push(row.hasReplacedDisks ? afterRestore() : excuse('its first run', due));
+  }
   if (isQueueHanging(scene)) return excuses;
 
   const { resumedAt = 0 } = job;
@@ -138,7 +146,7 @@ function excusesOf(job: ReplicationJobMemory, found: Finding, scene: ReplicaScen
     const lastChance = Math.max(resumedAt, Math.min(limit, lastEnd + skew));
     return [...excuses, excuse('the scheduler of its node', lastChance + WAIT_FOR_SCHEDULER)];
   }
-  if (!isRealSyncTime(row.lastSync) && isFirstRunMoving(scene))
+  if (!hasMadeReplica(row) && isFirstRunMoving(scene))
     return [...excuses, excuse('a first full copy', running.lastTry + skew + LONGEST_FIRST_RUN)];
   return [...excuses, excuse('a running replication', limit)];
 }
@@ -155,5 +163,6 @@ function describeLack(health: ReplicationHealth, row: ReplicationRow, { at, worl
   if (health === 'failing') return 'its job fails';
   const holder = findLongRun(row.queue, at - skewOfReplicationSource(row.source, world));
   if (holder) return holder.id === row.id ? 'its run has not ended' : 'another job of its node holds it up';
+  if (row.hasReplacedDisks) return 'its job has not run since a restore';
   return health === 'never-synced' ? 'its job has never run' : 'its job is late';
 }
