@@ -4,7 +4,6 @@ import { fail } from '../../src/core/failure.ts';
 import { isReattachedBy } from '../../src/core/operations/disk/reattach.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { volumeName } from '../../src/core/pve/volume-use.ts';
-import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { readOtherUsers } from '../guest/disk-users.ts';
 import { volumesDeletedWithGuest } from '../guest/own-disks.ts';
 import { guestsOfChanges, refusalTitleFor } from './changes/guests.ts';
@@ -25,8 +24,7 @@ export const disksOfOthersCheck = defineCheck({
 
 async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promise<readonly PlanDanger[]> {
   const { everything, label } = context;
-  const disks = await disksAtStake(guest, context);
-  if (!disks) return [usersUnknown(guest, 'the storages do not list them')];
+  const disks = disksAtStake(guest, context);
   if (disks.length === 0) return [];
   const { users, unread } = await readOtherUsers(guest, disks, everything);
   const fate = context.changes.some(({ kind }) => kind === 'attach-disk') ? 'attached' : 'deleted';
@@ -41,28 +39,16 @@ async function checkOtherUsers(guest: GuestDetail, context: CheckContext): Promi
   }
   const [firstUnread] = unread;
   if (!firstUnread) return [];
-  return [usersUnknown(guest, `the configuration of ${label(firstUnread.guest)} cannot be read`)];
+  const why = `the configuration of ${label(firstUnread.guest)} cannot be read`;
+  const says = `Whether another guest uses these disks is unknown: ${why}.`;
+  return [{ code: 'disk-users-unknown', vmid: guest.vmid, says }];
 }
 
-const usersUnknown = ({ vmid }: GuestDetail, why: string): PlanDanger => ({
-  code: 'disk-users-unknown',
-  vmid,
-  says: `Whether another guest uses these disks is unknown: ${why}.`,
-});
-
-/**
- * A create that was cut off leaves a configuration without disks, and then all that has its number goes with it.
- * Resolves undefined if these cannot be listed.
- */
-async function disksAtStake(
-  guest: GuestDetail,
-  { changes, everything, plan }: CheckContext,
-): Promise<readonly string[] | undefined> {
+function disksAtStake(guest: GuestDetail, { changes, plan }: CheckContext): readonly string[] {
   const single = changes
     .filter((change) => change.kind === 'attach-disk' || change.kind === 'remove-disk')
     .filter(({ vmid }) => vmid === guest.vmid);
   if (single.length > 0) return single.map(({ volid }) => volid);
   const deleted = volumesDeletedWithGuest(guest).filter(({ key }) => !isReattachedBy(plan, guest.vmid, key));
-  if (guest.volumes.length > 0) return deleted.map(({ volid }) => volid);
-  return answerOf(await attempt(() => everything.disksOf(guest)));
+  return deleted.map(({ volid }) => volid);
 }

@@ -37,8 +37,7 @@ test.each<Row>([
   ['looks only at the one disk that is removed', removeDisk(), NOTHING, borrower()],
   ['judges each guest by its own disks', [destroy(), removeDisk({ vmid: 110, volid: 'local-zfs:subvol-110-disk-3' })], IN_USE, borrower()],
   ['does not mind a borrowed disk, which is not deleted', destroy({ vmid: 190 }), NOTHING, borrower(), off('ovh2', 'ovh3')],
-  ['looks at all disks with its number where it has none itself', destroy(), IN_USE, guest(103, { volumes: [] }), world({ strays: { 103: [ROOT_DISK] } }), borrower()],
-  ['says that the disks with its number cannot be listed', destroy(), [risk('disk-users-unknown', 103, 'do not list them')], guest(103, { volumes: [] }), unanswered('disksOf')],
+  ['does not mind a disk with its number that its config lacks, which stays', destroy(), NOTHING, guest(103, { volumes: [] }), world({ strays: { 103: [ROOT_DISK] } }), borrower()],
   ['says that a guest in reach cannot be read', destroy(), [risk('disk-users-unknown', 103, 'CT 110')], unanswered('guestDetail', 110)],
   // CT 110 is the first guest in reach.
   ['reads the snapshots of 50 guests', destroy(), refused('conflict', 'CT 110'), inSnapshots(110, ROOT_DISK, 'v1'), manyGuests(49)],

@@ -23,17 +23,14 @@ declare module '../../plans/probe.ts' {
 
 /**
  * Destroys a guest with the disks its configuration names. Repeating is not safe: the vmid may have been given to somebody
- * else. With `strays`, every other disk with its vmid on any storage goes too, so that is only for a plan that shows them
- * all.
+ * else. It never sends `destroy-unreferenced-disks`, since another disk with that vmid may hold anybody's data.
  */
-export function destroyStep(guest: GuestRef, identity: string, strays = false): PlannedStep<ApiCall> {
+export function destroyStep(guest: GuestRef, identity: string): PlannedStep<ApiCall> {
   const { node, type, vmid } = guest;
-  const params: Record<string, number> = { purge: 1 };
-  if (strays) params['destroy-unreferenced-disks'] = 1;
   return {
     name: 'destroy',
     says: `Destroying ${guestLabel(guest)}`,
-    call: { method: 'DELETE', path: apiPath('nodes', node, type, vmid), params },
+    call: { method: 'DELETE', path: apiPath('nodes', node, type, vmid), params: { purge: 1 } },
     probe: { kind: 'guest-gone', node, type, vmid, identity },
     repeat: 'never',
     byHand: [`ssh root@${node} ${GUEST_TOOL[type]} config ${vmid}`],

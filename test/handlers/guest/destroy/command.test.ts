@@ -64,12 +64,14 @@ describe('the plan to destroy a container', () => {
     expect(lastCall(plan)).not.toHaveProperty('params.destroy-unreferenced-disks');
   });
 
-  test('what a cut-off create has left is shown and deleted', async () => {
+  test('after a cut-off create, the disks with its number stay too, since one may be older', async () => {
     const { world } = scenarioWith(guest(110, { volumes: [] }));
-    world.strays = { 110: ['local-zfs:subvol-110-disk-0'] };
+    const volids = ['local-zfs:subvol-110-disk-0', 'local-zfs:subvol-110-disk-1'];
+    world.strays = { 110: volids };
     const plan = await destroying(world);
-    expect(plan.observations[0]).toEqual({ label: 'Disks', value: 'local-zfs:subvol-110-disk-0' });
-    expect(lastCall(plan)).toMatchObject({ params: { 'destroy-unreferenced-disks': 1 } });
+    expect(plan.observations[0]).toEqual({ label: 'Disks', value: 'none' });
+    expect(plan.intent).toMatchObject({ volumes: [], strayDisks: volids });
+    expect(lastCall(plan)).not.toHaveProperty('params.destroy-unreferenced-disks');
   });
 
   test('a disk with another number is not called deleted', async () => {
@@ -79,16 +81,6 @@ describe('the plan to destroy a container', () => {
     expect(observations[0]).toEqual({ label: 'Disks', value: 'none' });
     expect(observations).toContainEqual({ label: 'mp0 is not deleted', value: `${data.volid} has another number` });
     expect(risks.map(({ code }) => code)).not.toContain('not-in-backup');
-  });
-
-  test('what a cut-off create has left stays while another guest mounts it by its path', async () => {
-    const world = fourNodes();
-    world.guests[1] = { ...world.guests[1]!, volumes: [] };
-    world.strays = { 110: ['local-zfs:subvol-110-disk-0'] };
-    const rawLines = [{ key: 'lxc.mount.entry', value: '/rpool/data/subvol-110-disk-0/srv srv none bind 0 0' }];
-    world.guests[0] = { ...world.guests[0]!, rawLines };
-    const { why } = await refusalOf('ct destroy', { vmid: '110' }, world, { sees: (vmid) => vmid === 110 });
-    expect(why).toContain('the configuration of a guest that you may not see names it too');
   });
 
   test('a disk that no backup holds is a danger', async () => {
