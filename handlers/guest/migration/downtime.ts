@@ -1,5 +1,5 @@
 import { MIB } from '../../../src/core/basics/byte-units.ts';
-import { DAY, MINUTE } from '../../../src/core/basics/time-units.ts';
+import { DAY, MINUTE, roundUpToMinute } from '../../../src/core/basics/time-units.ts';
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import type { ParallelLimit, Plan } from '../../../src/core/plans/plan.ts';
@@ -161,5 +161,5 @@ function describeUnknownDowntime(guest: GuestDetail): string {
 /** A guess is not shown finer than it can be. */
 function roundUp(seconds: number): number {
   if (seconds < MINUTE) return Math.max(10, Math.ceil(seconds / 10) * 10);
-  return Math.ceil(seconds / MINUTE) * MINUTE;
+  return roundUpToMinute(seconds);
 }

@@ -1,5 +1,5 @@
 import { nextStep } from '../../../src/core/alerts/advice.ts';
-import { MINUTE } from '../../../src/core/basics/time-units.ts';
+import { roundUpToMinute } from '../../../src/core/basics/time-units.ts';
 import type { CardText, CommandOffer } from '../../../src/core/chat/card.ts';
 import type { CardWithOffers, PlanPreview } from '../../../src/core/commands/command.ts';
 import { STARTED_AT_HOME_ROW, STOPPED_RESTORE_ROW } from '../../../src/core/operations/guest/recovery-calls.ts';
@@ -33,7 +33,7 @@ export function describeChoice(plans: readonly Recovery[]): string | undefined {
   const age = oldest.observations.find(({ label }) => label === BACKUP_AGE)?.value ?? 'a backup';
   // The restores share the source of their backups, so they take as long together as in turn.
   const seconds = restores.reduce((sum, { expectedSeconds = 0 }) => sum + expectedSeconds, 0);
-  const takes = formatDuration(Math.ceil(seconds / MINUTE) * MINUTE);
+  const takes = formatDuration(roundUpToMinute(seconds));
   const down = plans.length > 1 ? 'the guests stay down' : 'the guest stays down';
   return `Waiting for ${oldest.intent.from} loses no data, but ${down}. This goes back to ${age}, and takes about ${takes}.`;
 }

@@ -17,5 +17,5 @@ export function toSeconds(ms: number): number {
   return ms / 1000;
 }
 
-/** In epoch seconds. A full minute stays as it is. */
-export const nextFullMinute = (at: number): number => Math.ceil(at / MINUTE) * MINUTE;
+/** Takes a time or a duration, in seconds. A full minute stays as it is. */
+export const roundUpToMinute = (seconds: number): number => Math.ceil(seconds / MINUTE) * MINUTE;

@@ -1,7 +1,7 @@
 import { worded } from '../../../core/alerts/advice.ts';
 import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import type { DetectedNews, Observation } from '../../../core/alerts/news.ts';
-import { nextFullMinute } from '../../../core/basics/time-units.ts';
+import { roundUpToMinute } from '../../../core/basics/time-units.ts';
 import { showRollbacksLine } from '../../../core/pve/unfinished-receive.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { guestPart } from '../../../core/text/parts.ts';
@@ -56,7 +56,7 @@ export function noteLateReplication(context: HaContext, vmid: number, from: stri
     if (due === undefined || memory.jobs[id]?.disabled) return false;
     // Proxmox starts the jobs that are due at each full minute.
     const unseenSince = Math.max(early.listedAt[id] ?? early.at, toBotClock(memory, source, due));
-    return nextFullMinute(unseenSince) < at;
+    return roundUpToMinute(unseenSince) < at;
   });
   if (!mayHaveBegun) return;
   const others = node.disksInDoubt?.filter((disk) => disk.vmid !== vmid) ?? [];

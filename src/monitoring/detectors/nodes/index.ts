@@ -2,7 +2,7 @@ import { worded } from '../../../core/alerts/advice.ts';
 import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import { LONGEST_REBOOT } from '../../../core/alerts/exception-record.ts';
 import { endFields, NO_LONGER_SEEN } from '../../../core/alerts/news.ts';
-import { MINUTE, nextFullMinute } from '../../../core/basics/time-units.ts';
+import { MINUTE, roundUpToMinute } from '../../../core/basics/time-units.ts';
 import {
   type HaContext,
   type HaServiceMemory,
@@ -223,7 +223,7 @@ function followOutage(context: HaContext, name: string, node: NodeMemory, curren
   if (outage.wasAway && node.online && services.some(isBeingFencedOrRecovered))
     outage.earlyReturn ??= { at, listedAt: {}, begun: [] };
   // Jobs start at a full minute. A node that is gone again before one has sent nothing, or an old answer listed it.
-  if (!node.online && outage.earlyReturn?.begun.length === 0 && at <= nextFullMinute(outage.earlyReturn.at))
+  if (!node.online && outage.earlyReturn?.begun.length === 0 && at <= roundUpToMinute(outage.earlyReturn.at))
     delete outage.earlyReturn;
   if (outage.kind === 'node-lost') reclassifyIfPlanned(context, name, node, outage);
 

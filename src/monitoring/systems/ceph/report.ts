@@ -1,4 +1,4 @@
-import { MINUTE } from '../../../core/basics/time-units.ts';
+import { roundUpToMinute } from '../../../core/basics/time-units.ts';
 import type { Table } from '../../../core/chat/card.ts';
 import { areCephFiguresFrozen } from '../../../core/systems/ceph-judge.ts';
 import {
@@ -33,7 +33,7 @@ export function cephLines(status: CephStatusSummary, rate: number): string[] {
   const isCopying = toCopy > 0 && status.rate > 0 && isCephDataStateKnown(status);
   const lines: string[] = [];
   if (isCopying) {
-    const timeLeft = Math.ceil(toCopy / rate / MINUTE) * MINUTE;
+    const timeLeft = roundUpToMinute(toCopy / rate);
     lines.push(`All copies are back in about ${formatDuration(timeLeft)}, at this speed.`);
   }
   lines.push(`Disks (OSDs): ${osds.up} of ${osds.total} up, ${osds.in} in`);
