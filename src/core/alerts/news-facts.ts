@@ -28,6 +28,8 @@ export interface DataLoss {
   /** It says in words what the guest was started from, such as `shared storage ceph`. */
   readonly basis: string;
   readonly lastSync?: number;
+  /** The time of the backup from which the bot has restored the guest, beside its old disks. */
+  readonly backupAt?: number;
   /** Another sync was due before the guest went down, and it is unknown whether that one finished. */
   readonly orNewer?: boolean;
   readonly lastAlive?: number;

@@ -100,6 +100,8 @@ export function describeRecovery(
     text = `${vmidAndName(guest)} was moved to ${to}, but not seen running${dataLoss ? '. If it starts there' : ''}`;
   if (dataLoss?.lastSync !== undefined)
     text += ` from its copy of ${clockWithZone(dataLoss.lastSync, zone, dataLoss.lastAlive)}`;
+  if (dataLoss?.backupAt !== undefined)
+    text += ` from its backup of ${clockWithZone(dataLoss.backupAt, zone, dataLoss.lastAlive)}`;
   if (dataLoss?.orNewer) text += ' or newer';
   return dataLoss ? cardText`${text}: ${lossPart({ guest, dataLoss })}.` : `${text}.`;
 }

@@ -2,6 +2,7 @@ import type { Observation } from '../../core/alerts/news.ts';
 import { MINUTE, toSeconds } from '../../core/basics/time-units.ts';
 import type { ClusterConnection } from '../../core/cluster/cluster.ts';
 import { findKeptDisks } from '../../core/cluster/kept-disks.ts';
+import type { Plan } from '../../core/plans/plan.ts';
 import type { KeptRecord } from '../../core/store/kept-records.ts';
 import { readRecentlySetAside, readSetAside, SET_ASIDE_RECORDS, setAsideKey } from '../../core/store/set-aside.ts';
 import { memoryOf } from '../all-detectors/detector-list.ts';
@@ -11,6 +12,17 @@ import type { PollerParts } from './poller-types.ts';
 
 const LIST_DISKS_EVERY = 5 * MINUTE;
 
+/** By vmid, the time of the backup that a plan restores. */
+type BackupTimes = ReadonlyMap<number, number>;
+
+/** `recover` and `restore` both keep it in their intent. */
+function backupTimesOf(plan: Plan | undefined): BackupTimes {
+  const times = new Map<number, number>();
+  for (const { intent, target } of plan ? (plan.members ?? [plan]) : [])
+    if ('backup' in intent && 'at' in intent && typeof intent.at === 'number') times.set(Number(target.id), intent.at);
+  return times;
+}
+
 /** Tells monitoring of the configs that were set aside: which numbers they hold, and which of their disks are left. */
 export class SetAsidePoller {
   readonly #connection: ClusterConnection;
@@ -19,6 +31,8 @@ export class SetAsidePoller {
   /** It is undefined while the store cannot be read. */
   #entries: readonly KeptRecord[] | undefined;
   readonly #kept = { entries: async () => this.#entries ?? [] };
+  /** The key is the run that has written a record. */
+  #backupTimes = new Map<string, BackupTimes>();
   #last: { readonly situation: string; readonly at: number } | undefined;
 
   constructor(connection: ClusterConnection, parts: PollerParts, see: (answer: Observation) => Promise<void>) {
@@ -35,10 +49,11 @@ export class SetAsidePoller {
       const records = (await readRecentlySetAside(this.#kept, cluster, clock.now())).toSorted(
         (a, b) => a.writtenAt - b.writtenAt,
       );
-      const held = records.map(({ vmid, node, isNumberHeld, writtenAt }) => [
-        vmid,
-        { node, ...(!isNumberHeld && { releasedAt: toSeconds(writtenAt) }) },
-      ]);
+      await this.#readBackupTimes(records.flatMap(({ run, isNumberHeld }) => (isNumberHeld ? [] : run)));
+      const held = records.map(({ vmid, node, isNumberHeld, writtenAt, run }) => {
+        const backupAt = this.#backupTimes.get(run)?.get(vmid);
+        return [vmid, { node, ...(!isNumberHeld && { releasedAt: toSeconds(writtenAt), backupAt }) }];
+      });
       if (held.length > 0) world.held = Object.fromEntries(held);
       else delete world.held;
     } catch (error) {
@@ -46,6 +61,14 @@ export class SetAsidePoller {
       this.#entries = undefined;
       log.warn({ cluster, error: String(error) }, 'the records of configs that are set aside could not be read');
     }
+  }
+
+  /** A plan may be large and no longer changes, so each is read once. */
+  async #readBackupTimes(runs: readonly string[]): Promise<void> {
+    const times = new Map<string, BackupTimes>();
+    for (const run of new Set(runs))
+      times.set(run, this.#backupTimes.get(run) ?? backupTimesOf((await this.#parts.store.request(run))?.plan));
+    this.#backupTimes = times;
   }
 
   /** Lists the disks at once when a record, its guest or its node has changed, and otherwise now and then. */

@@ -1,5 +1,5 @@
 import type { GuestName } from '../../../core/alerts/news.ts';
-import { estimateDataLoss } from '../ha/data-loss.ts';
+import { estimateDataLoss, estimateLossByRestore } from '../ha/data-loss.ts';
 import { guestOfSid, type HaContext, isRequestedToRun, type NodeOutageMemory, sidOfVmid } from '../ha/memory.ts';
 import { lossOnSharedDisks } from '../ha/shared-guests.ts';
 
@@ -58,6 +58,7 @@ export function noteGuestsRecoveredByHand(
   name: string,
   outage: NodeOutageMemory,
 ): void {
+  const aliveAt = memory.nodes[name]?.alive ?? outage.startedAt;
   const known = [...outage.stillDown, ...(outage.recovered ?? [])].map(({ vmid }) => vmid);
   const foundLate = (outage.takenAway ?? [])
     .filter((vmid) => !known.includes(vmid))
@@ -65,7 +66,6 @@ export function noteGuestsRecoveredByHand(
   for (const guest of [...outage.stillDown, ...foundLate]) {
     const to = world.guests[guest.vmid]?.node;
     if (to === undefined || to === name) continue;
-    const aliveAt = memory.nodes[name]?.alive ?? outage.startedAt;
     const byReplica = estimateDataLoss(memory, guest.vmid, name, to, aliveAt);
     const recovered = { ...guest, to, dataLoss: lossOnSharedDisks(memory, guest.vmid, to, byReplica) };
     outage.recovered = [...(outage.recovered ?? []).filter(({ vmid }) => vmid !== guest.vmid), recovered];
@@ -78,9 +78,13 @@ export function noteGuestsRecoveredByHand(
   for (const guest of outage.recovered ?? []) {
     const { node, status } = world.guests[guest.vmid] ?? {};
     const start = outage.starts?.[guest.vmid];
-    if (outage.restored?.includes(guest.vmid)) {
+    const held = world.held?.[guest.vmid];
+    // The record may be that of an earlier outage.
+    const backupAt = held?.node === name && (held.releasedAt ?? 0) >= outage.startedAt ? held.backupAt : undefined;
+    const isRestored = backupAt !== undefined || outage.restored?.includes(guest.vmid);
+    if (isRestored && guest.dataLoss.backupAt === undefined) {
       guest.isRestored = true;
-      guest.dataLoss = { basis: 'restored from a backup', lastAlive: guest.dataLoss.lastAlive, seconds: null };
+      guest.dataLoss = estimateLossByRestore(memory, name, aliveAt, backupAt);
     }
     // When the node returns, a moved guest may be listed as running by what that node reported before its outage.
     if (start?.node === guest.to) guest.upAt = start.upAt;

@@ -81,6 +81,7 @@ function summarizeOutage(node: NodeMemory, outage: NodeOutageMemory, state: stri
   if (outage.restored) parts.push(`restored ${outage.restored.join()}`);
   if (mustSoonStayOff) parts.push('soon off');
   for (const { upAt } of outage.recovered ?? []) parts.push(upAt);
+  for (const { dataLoss } of outage.recovered ?? []) if (dataLoss.backupAt) parts.push(dataLoss.backupAt);
   return parts.join(' ');
 }
 

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { keepConfig } from '../../../../adapters/simulator/node-program/set-aside.ts';
+import { HOUR, toSeconds } from '../../../../src/core/basics/time-units.ts';
 import { SET_ASIDE_RECORDS, setAsideKey } from '../../../../src/core/store/set-aside.ts';
-import { losePve2, openPair, vm } from '../../../handlers/guest/recover/failed-node.ts';
+import { endOfRun, losePve2, openPair, SAW, vm } from '../../../handlers/guest/recover/failed-node.ts';
 import { setAside } from '../../../support/commands/set-aside.ts';
 import { letTimePass } from '../../../support/fakes/small-site.ts';
 
@@ -39,3 +40,27 @@ test('while its number is held, a guest stays in its alert, keeps that number, a
 test('a guest that is missing after its restore was destroyed, and fails its job', async () => {
   expect((await backUpWhileNumberIsFree(false)).failedBackups).toHaveLength(1);
 });
+
+test.each([
+  ['recover has restored it', `recover pve2 ${SAW}`, false],
+  ['root has set its config aside for a restore', 'restore 101,102 overwrite:yes start:yes', true],
+])(
+  'the node’s alert says how far each guest went back, and that its disks are kept, if %s',
+  async (_, line, byRoot) => {
+    const world = await openPair([vm(101), vm(102)], {}, { replication: [] });
+    const now = Math.floor(toSeconds(world.clock.now()));
+    world.simulator.backups.add(101, { storage: 'backups', at: now - 5 * HOUR });
+    world.simulator.backups.add(102, { storage: 'backups', at: now - 20 * HOUR });
+    await losePve2(world);
+    if (byRoot) for (const vmid of [101, 102]) keepConfig(world.simulator.world, world.guest(vmid)!);
+    await world.oscar.says(line);
+    await world.nina.clicks('Approve');
+    expect(await endOfRun(world)).toBe('done');
+    await letTimePass(world, 2);
+
+    const card = await world.oscar.reads('UNREACHABLE: pve2', '102 guest102 was started on');
+    expect(card).toMatch(/101 guest101 was started on pve1 from its backup of .*: lost up to 5 h/);
+    expect(card).toMatch(/102 guest102 was started on pve1 from its backup of \w+ .*: lost up to 20 h/);
+    expect(card).toContain('The old disks of 101 guest101, 102 guest102 are kept on pve2');
+  },
+);

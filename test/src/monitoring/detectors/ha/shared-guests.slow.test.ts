@@ -5,11 +5,7 @@ import { openTestWorld } from '../../../../support/fakes/test-world.ts';
 
 test.each([
   ['shared storage has lost nothing', false, /lost only what was not yet written to shared storage nas/],
-  [
-    'a backup is not said to have lost only what its replica lacks',
-    true,
-    /data loss unknown \(restored from a backup\)/,
-  ],
+  ['a backup is not said to have lost only what its replica lacks', true, /from its backup of .*: lost up to/],
 ])('a guest that is recovered from %s', async (_name, isFromBackup, said) => {
   const spec = demoWorld('9.2');
   spec.storages.push({ id: 'nas', type: 'nfs', shared: true, content: ['images', 'rootdir'], total: 2 ** 40 });

@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest';
+import type { Incident } from '../../../../../src/core/alerts/incident.ts';
+import type { DetectorWorld } from '../../../../../src/core/alerts/news.ts';
+import { HOUR } from '../../../../../src/core/basics/time-units.ts';
+import { cardTextAsString } from '../../../../../src/core/text/card-text.ts';
+import { recoveredGuestsCard } from '../../../../../src/incidents/failover/recovered-card.ts';
+import type { HaContext, NodeOutageMemory } from '../../../../../src/monitoring/detectors/ha/memory.ts';
+import { noteGuestsRecoveredByHand } from '../../../../../src/monitoring/detectors/nodes/guests.ts';
+
+const FAILED_AT = Date.parse('2027-01-13T10:00Z') / 1000;
+const RECORD = { node: 'pve2', releasedAt: FAILED_AT + 300, backupAt: FAILED_AT - 5 * HOUR };
+const GUEST = { vmid: 101, type: 'qemu', name: 'wiki' };
+
+/** 101 was restored on pve1. Each poll knows one of these records of it. */
+function cardAfter(records: readonly (NonNullable<DetectorWorld['held']>[number] | undefined)[]): string {
+  const open = { startedAt: FAILED_AT, stillDown: [GUEST], restored: [101], rescue: [] } as unknown as NodeOutageMemory;
+  const memory = { nodes: { pve2: { open } }, jobs: {}, replicas: {}, services: {} };
+  for (const record of records) {
+    const world = { guests: { 101: { ...GUEST, node: 'pve1', status: 'running' } }, held: record && { 101: record } };
+    noteGuestsRecoveredByHand({ memory, world, at: FAILED_AT + 400 } as unknown as HaContext, 'pve2', open);
+    open.stillDown = [];
+  }
+  const news = [{ kind: 'node-lost', node: 'pve2', lines: [], facts: { recovered: open.recovered } }];
+  const { lines = [] } = recoveredGuestsCard(
+    { key: 'node/pve2', state: 'open', news } as unknown as Incident,
+    'UTC',
+    {},
+  );
+  return lines.map((line) => cardTextAsString(line)).join('\n');
+}
+
+const KNOWN = /from its backup of 05:00:00 UTC: lost up to 5 h.*\nThe old disks of 101 wiki are kept on pve2/;
+const UNKNOWN = /^101 wiki was started on pve1: data loss unknown \(restored from a backup\)\.$/;
+
+// biome-ignore format: this is a table
+test.each([
+  ['a guest that the bot has restored went back to its backup, and its old disks are kept', [RECORD], KNOWN],
+  ['that is added if the guest is seen before its record', [undefined, RECORD], KNOWN],
+  ['and stays when the record is no longer read', [RECORD, undefined], KNOWN],
+  ['of a restore in Proxmox, neither is known', [undefined], UNKNOWN],
+  ['the record of an earlier outage says nothing', [{ ...RECORD, releasedAt: FAILED_AT - HOUR }], UNKNOWN],
+  ['nor does that of another node', [{ ...RECORD, node: 'pve3' }], UNKNOWN],
+])('%s', (_, records, said) => {
+  expect(cardAfter(records)).toMatch(said);
+});
