@@ -1,0 +1,44 @@
+import { expect, test } from 'vitest';
+import { setAsideSteps } from '../../../../src/core/operations/guest/set-aside.ts';
+import type { ApiCall, PlannedStep } from '../../../../src/core/plans/plan.ts';
+import type { StoredStep } from '../../../../src/core/store/store.ts';
+import { GivingBack } from '../../../../src/runs/sequence/give-back.ts';
+import { setAside } from '../../../support/commands/set-aside.ts';
+import { CT, journalOf, requestOf, row, sees } from '../scripted.ts';
+
+type State = StoredStep['state'];
+
+const [, TAKE_OVER] = setAsideSteps(setAside(), CT.node);
+const RESTORE: PlannedStep<ApiCall> = {
+  ...{ name: 'restore', says: 'Restoring', repeat: 'refused', goesWith: TAKE_OVER.name },
+  call: { method: 'POST', path: '/nodes/ovh1/lxc', params: {} },
+  probe: { kind: 'guest-restored', node: CT.node, type: CT.type, vmid: CT.vmid, isRecovery: true },
+};
+const AWAY = 'the bot was away';
+
+/** The guest was taken over. Without a `restore`, it has a replica. */
+async function giveBack(restore: State | undefined, cutOff: string | undefined) {
+  const request = requestOf(restore ? [TAKE_OVER, RESTORE] : [TAKE_OVER]);
+  const rows = [row(0, { name: TAKE_OVER.name }), ...(restore ? [row(1, { name: 'restore', state: restore })] : [])];
+  const writer = { send: async () => ({}), probe: async () => sees('absent') };
+  const sameGuest = { objectionToRepeatOrUndo: async () => undefined };
+  const { context, journal } = await journalOf(request, rows, { writer, sameGuest, cutOff });
+  const member = { first: 0, plan: request.plan };
+  const giving = new GivingBack(context, journal);
+  const left = await giving.giveBack(member);
+  return { isGivenBack: giving.isGivenBack(member), restore: journal.row(1)?.state, left: left.join('\n') };
+}
+
+// biome-ignore format: this is a table
+test.each<[string, State | undefined, string | undefined, boolean, State | undefined]>([
+  ['a guest with a replica is given back', undefined, undefined, true, undefined],
+  ['so is one that was restored', 'done', undefined, true, 'undone'],
+  ['a restore of unknown result has failed once its guest is given back', 'in-doubt', undefined, true, 'failed'],
+  ['after a long absence, a guest with a replica stays, since people may use it', undefined, AWAY, false, undefined],
+  ['so does one that was restored', 'done', AWAY, false, 'done'],
+  ['but one whose restore has failed gets its config back', 'failed', AWAY, true, 'failed'],
+  ['as does one whose restore has an unknown result', 'in-doubt', AWAY, true, 'failed'],
+])('when a recovery ends early, %s', async (_name, before, cutOff, isGivenBack, restore) => {
+  const left = isGivenBack ? '' : expect.stringContaining(`not done, since ${AWAY}`);
+  expect(await giveBack(before, cutOff)).toEqual({ isGivenBack, restore, left });
+});
