@@ -1,4 +1,8 @@
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
+import { examinePeople } from '../../../src/access/departed-people.ts';
+import { People } from '../../../src/access/people.ts';
+import type { RequestRecord } from '../../../src/core/plans/request.ts';
+import type { Store } from '../../../src/core/store/store.ts';
 import { grantEntry, granted } from '../../support/commands/fake-access.ts';
 import { PEOPLE } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
@@ -16,4 +20,38 @@ test('whoever has left Slack or the config, or is only in a chat that was replac
   account.deleted = false;
   await bot.selfMonitor.pass();
   await oscar.reads('alice is back');
+});
+
+const LEFT_AT = 5000;
+const GONE = 'slack:U9';
+type Removal = readonly [person: string, state: RequestRecord['state'], endedAt: number];
+
+/** Lists the buttons of the alert about somebody who had a grant when they left. It has ended since. */
+async function buttonsAfter(removals: readonly Removal[], isLockedOut = false) {
+  const config = { people: {}, roles: {}, everyone: 'viewer' } as const;
+  const people = new People(config as never, []);
+  if (isLockedOut) people.removed.has = (id) => id === GONE;
+  const store = {
+    setting: async () => JSON.stringify({ [GONE]: { accounts: GONE, leftAt: LEFT_AT, needsRemoval: true } }),
+    requests: async ({ states, endedSince = 0 }: Parameters<Store['requests']>[0]) =>
+      removals
+        .filter(([, state, endedAt]) => (states?.includes(state) ?? true) && endedAt >= endedSince)
+        .map(([id]) => ({ plan: { target: { id } } })),
+  };
+  const chats = [{ platform: 'slack', hasLeft: async () => true }];
+  const parts = { config, people, chats, store, kept: { entries: async () => [] }, clock: { now: () => 9000 } };
+  return (await examinePeople(parts as never)).flatMap(
+    ({ alert }) => alert?.offers?.map(({ command }) => command) ?? [],
+  );
+}
+
+test.each<[string, Parameters<typeof buttonsAfter>, boolean]>([
+  ['stays when their grant has ended', [[]], true],
+  ['goes once they are removed', [[[GONE, 'done', LEFT_AT + 1]]], false],
+  ['goes once they are locked out', [[], true], false],
+  ['stays when somebody else is removed', [[['slack:U8', 'done', LEFT_AT + 1]]], true],
+  ['stays when their removal has failed', [[[GONE, 'failed', LEFT_AT + 1]]], true],
+  ['stays if they were removed only before they left', [[[GONE, 'done', LEFT_AT - 1]]], true],
+])('the offer to remove somebody who has left %s', async (_name, scenario, stays) => {
+  expect(await buttonsAfter(...scenario)).toEqual(stays ? ['person remove'] : []);
 });
