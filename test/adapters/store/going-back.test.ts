@@ -1,8 +1,10 @@
+import { existsSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { dumpStore, loadStore } from '../../../adapters/store/backup.ts';
 import { readStoreFormat, setStoreAside } from '../../../adapters/store/going-back.ts';
 import { STORE_FORMAT } from '../../../adapters/store/migrations.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 import { create, onEachEngine, openAgain, store, testDatabase } from './sample-records.ts';
 
 await onEachEngine(() => {
@@ -24,4 +26,13 @@ await onEachEngine(() => {
     await openAgain();
     expect((await store.requests({})).map(({ id }) => id)).toEqual(['r1']);
   });
+});
+
+test('the log that a killed bot has left goes aside with its store, whose newest data it holds', async () => {
+  const { at, put, read } = openTempFolder();
+  const endings = ['', '-wal', '-shm'];
+  for (const ending of endings) put(`store${ending}`, `data${ending}`);
+  expect(await setStoreAside({ file: at('store') }, 'newer')).toBe(at('store.newer'));
+  expect(endings.filter((ending) => existsSync(at(`store${ending}`)))).toEqual([]);
+  expect(endings.map((ending) => read(`store.newer${ending}`))).toEqual(['data', 'data-wal', 'data-shm']);
 });

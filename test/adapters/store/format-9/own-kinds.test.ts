@@ -45,6 +45,7 @@ async function migrated(alert: Incident, subject?: Partial<Silence>) {
   return {
     alert: (await listStoredIncidents(db, {}))[0]!,
     waiting: (await loadMonitoring(db, 'off'))?.untaken,
+    carriedOver: silences.flatMap(({ alerts = [] }) => alerts),
     hides: (other: Incident) => applyExceptions(exceptions, other) !== undefined,
   };
 }
@@ -95,6 +96,19 @@ test.each<[string, News, Partial<Silence>, boolean]>([
 ])('%s is as hidden as it was', async (_what, news, subject, isHidden) => {
   const { alert, hides } = await migrated(alertOf(news), subject);
   expect(hides(alert)).toBe(isHidden);
+});
+
+test.each<[string, Partial<Silence>, number[]]>([
+  ['of all guests', {}, [1, 2]],
+  ['of one guest', { vmid: 2 }, [2]],
+  ['of a guest without an alert', { vmid: 3 }, []],
+  ['of one node', { node: 'ovh1' }, [1]],
+  ['of a datastore', { datastore: 'main' }, []],
+  ['of a job', { job: 'verify' }, []],
+])('a silence %s is carried over only to the tests that it hid', async (_what, subject, vmids) => {
+  const alert = alertOf({ ...failedTest(1), node: 'ovh1' }, { ...failedTest(2), node: 'ovh2' });
+  const { carriedOver } = await migrated(alert, { kind: 'backup-verify-failed', ...subject });
+  expect(carriedOver).toEqual(vmids.map((vmid) => failedTest(vmid).incident));
 });
 
 test('a silence by the old kind still hides verify jobs, but no test or mount point that comes later', async () => {
