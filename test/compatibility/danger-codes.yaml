@@ -57,3 +57,5 @@
 0.13.0: [unfinished-dpkg]
 
 0.14.0: [several-snapshots]
+
+0.15.0: [backup-failed-test]
