@@ -1,9 +1,7 @@
 import type { z } from 'zod';
-import { HOUR, toMs } from '../../src/core/basics/time-units.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { fail, unlessFailed } from '../../src/core/failure.ts';
 import type { FetchedGithubKeys } from '../../src/core/people/github.ts';
-import { areMostGone } from '../../src/core/people/most-gone.ts';
 import { formatStamp } from '../../src/core/plans/plan.ts';
 import { describeRequestState, OPEN_REQUEST_STATES } from '../../src/core/plans/request.ts';
 import {
@@ -30,10 +28,8 @@ import {
 import {
   distinctChangedKeys,
   findKeyChanges,
-  type GithubKeyLookup,
   type GrantKeyChange,
   hashGithubKeys,
-  hashKeySet,
   isCoveredByKeepDecision,
   isGrantActive,
   keepDecisionSchema,
@@ -43,6 +39,15 @@ import { kindAndVmid, mayBeGrantedGuest } from '../ssh/grants/granted-guest.ts';
 import { keyDriftMemorySchema, otherPlacesOfKeys } from '../ssh/grants/known-findings.ts';
 import { isPerhapsRevoked } from '../ssh/grants/perhaps-revoked.ts';
 import { queuedAccessSchema } from '../ssh/grants/queue.ts';
+import {
+  canKeepOldKeys,
+  changesToApply,
+  doubtfulHolders,
+  dueRemoval,
+  type Holder,
+  hasKey,
+  unconfirmedTooLong,
+} from './key-drift/decisions.ts';
 
 export const keyDrift = defineSchedule({
   name: 'key-drift',
@@ -57,11 +62,6 @@ export const keyDrift = defineSchedule({
 type Memory = z.infer<typeof keyDriftMemorySchema>;
 type OpenNotice = Memory['told'][string];
 
-/** After so long without an answer from GitHub somebody must know that nothing is checked. */
-const MAX_SILENCE_MS = toMs(6 * HOUR);
-/** After so long the bot asks once more to remove the keys that it could not remove. */
-const RETRY_AFTER_MS = toMs(6 * HOUR);
-
 async function run(context: ScheduleContext): Promise<void> {
   const { kept, clock, cluster } = context;
   const memory = (await context.recall(keyDriftMemorySchema)) ?? { told: {}, unsure: {} };
@@ -71,21 +71,14 @@ async function run(context: ScheduleContext): Promise<void> {
   const holders: Holder[] = [];
   for (const [person, grants] of Map.groupBy(here, ({ person }) => person))
     holders.push(await check.lookUp(person, grants));
-  const emptied = holders.filter((holder) => keysOnGithub(holder) === 0 && holder.grants.some(hasKey));
-  const isDoubtful = areMostGone(emptied.length, holders.filter((holder) => keysOnGithub(holder)).length);
-  for (const holder of holders) await check.checkPerson(holder, isDoubtful && emptied.includes(holder));
+  const doubtful = doubtfulHolders(holders);
+  for (const holder of holders) await check.checkPerson(holder, doubtful.includes(holder));
   for (const person of Object.keys(memory.told))
     if (!here.some((grant) => grant.person === person))
       await check.resolve(person, 'they have no SSH access here any more');
   for (const person of Object.keys(memory.unsure))
     if (!here.some((grant) => grant.person === person)) await check.forgetSilence(person);
   failIfGitHubStaysSilent(memory, context);
-}
-
-interface Holder {
-  readonly person: string;
-  readonly grants: readonly Grant[];
-  readonly answer: GithubKeyLookup;
 }
 
 interface Difference {
@@ -97,17 +90,12 @@ interface Difference {
   readonly isDoubtful: boolean;
 }
 
-const keysOnGithub = ({ answer }: Holder): number | undefined =>
-  answer.state === 'seen' ? answer.seen.keys.length + answer.seen.refused.length : undefined;
-
-const hasKey = ({ fingerprints }: Grant): boolean => fingerprints.length > 0;
-
 const MOST_GONE =
   'GitHub shows no keys for most people at once, which may be its error. So the bot removes none by itself.';
 
 /** Nothing is concluded while GitHub does not answer, but that must not go on for a day without a word. */
 function failIfGitHubStaysSilent({ unsure }: Memory, { clock, zone }: ScheduleContext): void {
-  const overdue = Object.entries(unsure).filter(([, since]) => clock.now() - since >= MAX_SILENCE_MS);
+  const overdue = unconfirmedTooLong(unsure, clock.now());
   if (overdue.length === 0) return;
   const people = overdue.map(([person]) => person).join(', ');
   const earliest = Math.min(...overdue.map(([, since]) => since));
@@ -185,9 +173,7 @@ class KeyCheck {
     if (changes.length === 0) return this.#post(notice, noKeyCard(who, warnings), person, ['revoke']);
     const post = (note?: string) => {
       const isRemoving = notice.asked !== undefined && notice.asked.refused === undefined;
-      const staying = ({ grant, removed }: GrantKeyChange) =>
-        grant.fingerprints.length - (isRemoving && !grant.adopted ? removed.length : 0);
-      const keep = changes.every((change) => staying(change) > 0) ? (['keep'] as const) : [];
+      const keep = canKeepOldKeys(changes, isRemoving) ? (['keep'] as const) : [];
       return this.#post(notice, keysChangedCard(who, changes, note, warnings), person, ['apply', ...keep, 'revoke']);
     };
     await post(await this.#removeDeletedKeys(person, changes, notice, post));
@@ -263,17 +249,11 @@ class KeyCheck {
     post: (note: string) => Promise<void>,
   ): Promise<string | undefined> {
     const { clock, defaults, isReadOnly, reader } = this.#context;
-    const gone = changes.filter(({ grant, removed }) => !grant.adopted && removed.some(({ refused }) => !refused));
-    if (defaults.ssh.removedKeys !== 'apply' || isReadOnly || notice.isDoubtful || gone.length === 0)
-      return this.#noteOf(notice);
-    const guests = await reader.guests();
-    const running = gone.filter(({ grant }) =>
-      guests.some((guest) => guest.vmid === grant.vmid && guest.status === 'running'),
-    );
-    const keys = running.flatMap(({ grant, removed }) => removed.map((key) => `${grant.vmid} ${key.fingerprint}`));
-    const removal = { for: hashKeySet(running.length, keys), at: clock.now() };
-    const wasAskedLately = notice.asked?.for === removal.for && removal.at - notice.asked.at < RETRY_AFTER_MS;
-    if (wasAskedLately) return this.#noteOf(notice);
+    const { removedKeys } = defaults.ssh;
+    const gone = changesToApply(changes, { removedKeys, isReadOnly, isDoubtful: notice.isDoubtful });
+    if (gone.length === 0) return this.#noteOf(notice);
+    const removal = dueRemoval(gone, await reader.guests(), notice.asked, clock.now());
+    if (!removal) return this.#noteOf(notice);
     const open = await this.#context.requests(OPEN_REQUEST_STATES);
     const sync = open.find(({ command, plan }) => command === 'ssh sync' && plan.target.id === person);
     if (sync) return `Old keys are not removed yet: request ${sync.id} (${describeRequestState(sync)}) must end first.`;
