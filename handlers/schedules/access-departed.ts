@@ -1,19 +1,17 @@
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import { DAY, toMs } from '../../src/core/basics/time-units.ts';
 import { type Departure, defineSchedule, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { unlessFailed } from '../../src/core/failure.ts';
-import { parseStamp } from '../../src/core/plans/plan.ts';
 import { OPEN_REQUEST_STATES } from '../../src/core/plans/request.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
 import { cardText, commandText, untyped } from '../../src/core/text/card-text.ts';
-import { isGrantActive } from '../ssh/github/key-changes.ts';
 import { kindAndVmid } from '../ssh/grants/granted-guest.ts';
 import { readGrantHistory } from '../ssh/grants/history.ts';
 import { otherPlacesOfKeys } from '../ssh/grants/known-findings.ts';
 import { pauseSchema } from '../ssh/grants/memories.ts';
-import { queuedForGrant, readHeldAccess } from '../ssh/grants/plan-revoke.ts';
-import { isPauseOver, nextPause, personNames, requestClosing, whyClosingFailed } from './access/closing.ts';
+import { readHeldAccess } from '../ssh/grants/plan-revoke.ts';
+import { nextPause, personNames, requestClosing, whyClosingFailed } from './access/closing.ts';
+import { grantsToEnd, hasLeftLongAgo, isTryDue } from './access/leavers.ts';
 
 const NAME = 'access-departed';
 
@@ -53,7 +51,9 @@ async function run(context: ScheduleContext): Promise<void> {
     const key = `${departure.person}/${departure.at}`;
     const before = recalled?.leavers[key];
     const leaver = structuredClone(before) ?? (await noteLeaver(departure, context));
-    await endGrants(await findGrantsToEnd(departure, memory.since, context), leaver, context);
+    const held = await readHeldAccess(context.kept, { person: departure.person, cluster: context.cluster });
+    const grants = grantsToEnd(held, { leftAt: departure.at, since: memory.since, now: context.clock.now() });
+    await endGrants(grants, leaver, context);
     memory.leavers[key] = leaver;
     const isWorthTelling = leaver.guests.length > 0 || leaver.places !== undefined;
     if (isWorthTelling && !isDeepStrictEqual(leaver, before)) await postEnd(departure, leaver, context);
@@ -61,10 +61,9 @@ async function run(context: ScheduleContext): Promise<void> {
   if (!isDeepStrictEqual(memory, recalled)) await context.remember(memory);
 }
 
-/** Somebody who left long ago is no news. */
 async function noteLeaver({ person, at }: Departure, context: ScheduleContext): Promise<Leaver> {
   const leaver = { tries: {}, guests: [], disabled: [] };
-  if (context.clock.now() - at > toMs(DAY)) return leaver;
+  if (hasLeftLongAgo(at, context.clock.now())) return leaver;
   const login = (await context.people()).find(({ id }) => id === person)?.github;
   const onGithub = login ? await unlessFailed(() => context.github.keys(login, { mayBeEmpty: true })) : undefined;
   const theirs = (await readGrantHistory(context.kept))
@@ -78,18 +77,6 @@ async function noteLeaver({ person, at }: Departure, context: ScheduleContext): 
   return places === undefined ? leaver : { ...leaver, places };
 }
 
-/** Lists one grant for each guest. */
-async function findGrantsToEnd({ person, at }: Departure, since: number, context: ScheduleContext) {
-  const { clock, cluster, kept } = context;
-  const held = await readHeldAccess(kept, { person, cluster });
-  const wasGivenOnPurpose = ({ from }: Grant) => parseStamp(from) > at && parseStamp(from) < since;
-  const waiting = held.queued.filter(({ kind }) => kind === 'grant').map(({ grant }) => grant);
-  const grants = [...held.grants.filter((grant) => !wasGivenOnPurpose(grant)), ...waiting].filter(
-    (grant) => isGrantActive(grant, clock.now()) && queuedForGrant(held, grant)?.kind !== 'revoke',
-  );
-  return [...new Map(grants.map((grant) => [grant.vmid, grant])).values()];
-}
-
 /** Updates `leaver`. */
 async function endGrants(grants: readonly Grant[], leaver: Leaver, context: ScheduleContext): Promise<void> {
   const before = leaver.tries;
@@ -100,7 +87,7 @@ async function endGrants(grants: readonly Grant[], leaver: Leaver, context: Sche
     const key = `${grant.vmid}/${context.isReadOnly}`;
     const last = before[key];
     if (last) leaver.tries[key] = last;
-    if (last && (open.some(({ id }) => id === last.request) || !isPauseOver(last, now))) continue;
+    if (!isTryDue(last, open, now)) continue;
     const label = `${kindAndVmid(grant)} ${grant.guest}`;
     const failure = last?.request && (await whyClosingFailed([last.request], last.last, context));
     const { request, refused = failure } = await requestClosing(grant, { locks: true }, context);
