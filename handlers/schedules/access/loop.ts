@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { ScheduleContext } from '../../../src/core/commands/schedule.ts';
 import { unlessFailed } from '../../../src/core/failure.ts';
@@ -19,6 +18,7 @@ import { isPauseOver, nextPause, requestClosing, whyClosingFailed } from './clos
 import { hasStartedAnew, SAME_START_MS, startOf, whyDue } from './due.ts';
 import { type Closing, type GuestFacts, judgeGuest, type Verdict } from './judge.ts';
 import { type AccessRecords, readAccessRecords, readChanges } from './records.ts';
+import { endsToFollow, isClosingUnderWay, judgeUnread, PATIENCE_MS, visitsInTurn, whenToAlert } from './round.ts';
 
 /**
  * The loop of the three schedules that look into guests: choose, read, judge, ask, pause. Each asks only for what the
@@ -26,11 +26,6 @@ import { type AccessRecords, readAccessRecords, readChanges } from './records.ts
  */
 
 const { ended: ENDED, afterStart: AFTER_START, nightly: NIGHTLY } = ACCESS_SCHEDULES;
-
-/** Other schedules wait meanwhile, so the guests of a whole node take several rounds. The end of a grant never waits. */
-const MAX_GUESTS = 20;
-/** A closing, or the boot of a guest, may take this long before it is worth an alert. */
-const PATIENCE_MS = toMs(5 * MINUTE);
 
 export async function closeEndedAccess(schedule: Closer, context: ScheduleContext): Promise<void> {
   const recalled = await context.recall(accessMemorySchema, ENDED);
@@ -109,13 +104,10 @@ class Round {
 
   #seenUntil = (check: GuestCheck | undefined): number => check?.seenUntil ?? this.#memory.seenUntil;
 
-  /** The grants that have ended since the guest was last read, or whose record is still to be removed. */
   #endsIn(vmid: number): readonly GrantPeriod[] {
-    if (this.#isClockInDoubt) return [];
     const seenUntil = this.#seenUntil(this.#memory.guests[vmid]);
-    return this.#records
-      .lastPeriods(vmid)
-      .filter((period) => endOfPeriod(period) <= this.#now && (isRecorded(period) || endOfPeriod(period) > seenUntil));
+    const periods = this.#records.lastPeriods(vmid);
+    return endsToFollow(periods, { now: this.#now, seenUntil, isClockInDoubt: this.#isClockInDoubt });
   }
 
   /** Forgets the guests that are gone, and has the records of their ended grants removed. */
@@ -166,10 +158,8 @@ class Round {
       Object.assign(check, { start, isUnread: undefined, pause: nextPause(check.pause, this.#now) });
       this.#save(guest, check, sightings);
     }
-    const isUrgent = ({ ends }: Visit) => this.#schedule === NIGHTLY || ends.some(isRecorded);
-    const lastTry = ({ check }: Visit) => check.triedAt ?? 0;
-    const inTurn = due.filter((visit) => !forbidden.has(visit)).sort((a, b) => lastTry(a) - lastTry(b));
-    return [...inTurn.filter(isUrgent), ...inTurn.filter((visit) => !isUrgent(visit)).slice(0, MAX_GUESTS)];
+    const readable = due.filter((visit) => !forbidden.has(visit));
+    return visitsInTurn(readable, this.#schedule);
   }
 
   async #visitOf(guest: Guest, sighting?: Sighting, changedAt?: number): Promise<Visit | undefined> {
@@ -250,23 +240,26 @@ class Round {
     const isUnderWay = await this.#takeTurn(guest, check, verdict.closings, read.value.users);
     if (verdict.findings.length === 0) check.problem = undefined;
     else if (!isUnderWay || !check.problem) {
-      const showAt = Math.min(check.problem?.showAt ?? Number.POSITIVE_INFINITY, isUnderWay ? now + PATIENCE_MS : now);
+      const showAt = whenToAlert(check.problem?.showAt, isUnderWay, now);
       check.problem = { ...(await problemOf(guest, verdict.findings, check.whyNotClosed, this.#context)), showAt };
     }
   }
 
   #noteUnread({ guest, check, ends }: Visit, why: string, hasStarted: boolean): void {
-    // The mere start of a guest that never had a grant is not the bot's concern, and its node may forbid reading it.
-    const isOfConcern = this.#records.byVmid.has(guest.vmid) || check.problem !== undefined || !hasStarted;
-    const isBooting = toMs(guest.uptime ?? 0) < PATIENCE_MS;
-    check.isUnread = isOfConcern || isBooting || undefined;
+    // A removal that a person asked for has reported its own result.
+    const hasEnd = ends.some(isRecorded);
+    const { triesAgain, alerts } = judgeUnread({
+      hadGrant: this.#records.byVmid.has(guest.vmid),
+      hasProblem: check.problem !== undefined,
+      hasStarted,
+      hasEnd,
+      uptime: guest.uptime ?? 0,
+    });
+    check.isUnread = triesAgain || undefined;
     if (!check.isUnread && check.start) check.start.isChecked = true;
     check.asked = undefined;
     check.hadTurn = check.closers;
-    // A removal that a person asked for has reported its own result.
-    const hasEnd = ends.some(isRecorded);
-    if (isOfConcern && (hasStarted || hasEnd))
-      check.problem ??= { ...unreadProblem(guest, why, hasEnd), showAt: this.#now + PATIENCE_MS };
+    if (alerts) check.problem ??= { ...unreadProblem(guest, why, hasEnd), showAt: this.#now + PATIENCE_MS };
   }
 
   async #readResult(guest: Guest, check: GuestCheck, { closings }: Verdict): Promise<void> {
@@ -281,7 +274,7 @@ class Round {
 
   /** Asks for this schedule's closings, and resolves whether something is under way that has not failed before. */
   async #takeTurn(guest: Guest, check: GuestCheck, closings: readonly Closing[], users: readonly CtUser[]) {
-    const { hadTurn = [], closers = [], pause } = check;
+    const { hadTurn = [] } = check;
     const isNight = this.#schedule === NIGHTLY;
     const own = closings.filter(({ by }) => by === this.#schedule);
     if (own.length > 0 && (isNight || !hadTurn.includes(this.#schedule))) {
@@ -296,10 +289,7 @@ class Round {
       }
       if (requests.length > 0) check.asked = { at: this.#now, requests, ...describeClosings(own, users) };
     }
-    // Another schedule comes within the minute, unless the site has given it other times.
-    const isAwaited = closers.some((by) => by !== NIGHTLY && this.#context.runs(by) && !check.hadTurn?.includes(by));
-    const othersFollow = isAwaited && !isNight && this.#now - (pause?.first ?? 0) < PATIENCE_MS;
-    return (check.asked !== undefined || othersFollow) && check.whyNotClosed === undefined;
+    return isClosingUnderWay(check, { schedule: this.#schedule, now: this.#now, runs: (by) => this.#context.runs(by) });
   }
 
   /** Only at night may a site's policy have people approve it. */
