@@ -1,4 +1,3 @@
-import { isOwnBackup } from '../../src/core/backups/backup-owner.ts';
 import {
   isRecordOf,
   scheduleMemorySchema,
@@ -6,21 +5,17 @@ import {
   type TestRefusal,
 } from '../../src/core/backups/restore-tests/records.ts';
 import { BACKUP_TEST, copyOfTest, TEST_SCHEDULE } from '../../src/core/backups/restore-tests/verdict.ts';
-import { mayBeIntactBackup } from '../../src/core/backups/usable-backups.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { fail, unlessFailed } from '../../src/core/failure.ts';
 import { OPEN_REQUEST_STATES, RUNNABLE_STATES } from '../../src/core/plans/request.ts';
-import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
 import { type BackupInventory, readBackupInventory } from '../backup/inventory/all-backups.ts';
-import { backupsByGuest } from '../backup/inventory/backup-state.ts';
-import { nameStorages } from '../backup/inventory/silent-storages.ts';
-import { backupJobStorage } from '../backup/inventory/storages.ts';
 import { tokenCannotSeeBackups } from '../backup/inventory/token-rights.ts';
 import { endOfNight, SHORTEST_TEST_MS } from '../backup/restore-test/deadline.ts';
 import { earliestBegin, guestsToTest } from '../backup/restore-test/turns.ts';
+import { whyNoBackupToTest, whyStorageIsAway } from './backup-tests/testable.ts';
 
 export const backupTests = defineSchedule({
   name: TEST_SCHEDULE,
@@ -143,34 +138,6 @@ async function readInventory({ reader }: ScheduleContext): Promise<BackupInvento
     why: inventory.unread[0] ?? 'The token of the bot may not read backups',
     next: cardText`check what the bot can read: ${asCode('{root}backup list')}`,
   });
-}
-
-/**
- * Says why the guest's regular backups cannot be read now. A copy that somebody once made on another storage is no
- * stand-in for them.
- */
-function whyStorageIsAway(guest: Guest, { jobs = [], places }: BackupInventory): string | undefined {
-  const written = jobs.filter((job) => job.enabled && backupJobIncludes(job, guest)).map(backupJobStorage);
-  const storages = [...places.values()]
-    .filter(({ node, storage }) => written.includes(storage.id) && (storage.shared || node === guest.node))
-    .map(({ storage }) => storage);
-  const [first] = storages;
-  if (!first || storages.some(({ active }) => active)) return undefined;
-  return `Storage ${first.id} ${first.disabled ? 'is disabled' : 'does not answer'} at the time of the tests`;
-}
-
-function whyNoBackupToTest({ vmid }: Guest, inventory: BackupInventory): string | undefined {
-  const own = (backupsByGuest(inventory.backups).get(vmid) ?? []).filter(isOwnBackup);
-  if (own.length === 0) return describeNoBackup(inventory);
-  const listed = own.filter(({ storage }) => inventory.isListed(storage, vmid) !== false);
-  if (listed.length === 0) return 'The bot may not read its backups';
-  return listed.some(mayBeIntactBackup) ? undefined : 'All its backups are damaged';
-}
-
-function describeNoBackup({ silent, unread }: BackupInventory): string {
-  const [firstUnread] = unread;
-  if (firstUnread) return `No backup was found, but not all storages could be read (${firstUnread})`;
-  return silent.length > 0 ? `No backup was found, but ${nameStorages(silent)} is unreachable` : 'No backup was found';
 }
 
 /** Only its config shows that a guest was rebuilt under the number of a tested one. */
