@@ -3,7 +3,7 @@ import { asLeftOut } from '../../../src/core/changes/joint-text.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { Guest, Node, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
-import { Failed, failure, refusingAs, throwRefusal } from '../../../src/core/failure.ts';
+import { Failed, refusingAs, throwRefusal } from '../../../src/core/failure.ts';
 import { startStep } from '../../../src/core/operations/guest/power.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../../../src/core/operations/node-verb.ts';
 import { thenCheckOldCopies } from '../../../src/core/operations/old-copies.ts';
@@ -104,17 +104,17 @@ async function chooseSource(
     return { ...restore, risks: [...restore.risks, ...found.newer] };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    throw withoutAnySource(guest, found, error, context);
+    return refuseWithoutSource(guest, found, error, context);
   }
 }
 
 /** Gives both reasons. Among several guests, whatever keeps one from its backup leaves only that one out. */
-function withoutAnySource(
+function refuseWithoutSource(
   { node }: Guest,
   { hasOtherWay, isReplicated, refusal }: NoCopy,
   error: Failed,
   { joint }: PlanContext,
-): Failed {
+): never {
   const { kind, needs, next, otherwise } = error.failure;
   // Where nothing is replicated, the line of each guest need not list what each node lacks.
   const ofCopies = isReplicated || hasOtherWay || !joint ? refusal.why : 'It has no replica';
@@ -129,7 +129,7 @@ function withoutAnySource(
     ...(!hasOtherWay && ofRestore),
     why: cardText`${error.failure.why}. ${ofCopies}`,
   };
-  return new Failed(failure(kind === 'unavailable' && !joint ? kind : 'conflict', text), { cause: error });
+  return throwRefusal(kind === 'unavailable' && !joint ? kind : 'conflict', text, error);
 }
 
 async function planFromBackup(

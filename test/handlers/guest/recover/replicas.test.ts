@@ -23,6 +23,7 @@ test.each([
   const refusal = await refusalOf('vm recover', { vmid: `${vm.vmid}` }, withNodesOff(world, vm.node), {
     nodes: { ...nodes, has: (name: string) => name !== vm.node },
   });
+  expect(refusal.what).toBe(`VM ${vm.vmid} ${vm.name} was not started on another node`);
   expect(refusal.why).toContain('lacks scsi1');
   expect(String(refusal.next).includes('sed -i')).toBe(isOffered);
 });
