@@ -8,7 +8,8 @@ import { countOf } from '../../../src/core/text/format.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { backupUsage } from './backups.ts';
 import { diskUsage } from './disks.ts';
-import { type NodeStorage, type StorageScan, totalVolumeSize, type UsageRow } from './row.ts';
+import { readRestores } from './restores.ts';
+import { type NodeRestores, type NodeStorage, type StorageScan, totalVolumeSize, type UsageRow } from './row.ts';
 
 /** Lists what uses the space of a storage, the largest first, and what of it could be deleted. */
 export async function readUsageRows(
@@ -25,6 +26,7 @@ export async function readUsageRows(
   const files = volumes.filter((volume) => volume.content !== 'backup' && !mayBeDisk(volume));
   let kept: Promise<readonly KeptDisks[]> | undefined;
   let use: Promise<StorageUse> | undefined;
+  let restores: Promise<readonly NodeRestores[]> | undefined;
   const scan: StorageScan = {
     node,
     storage,
@@ -32,6 +34,7 @@ export async function readUsageRows(
     jobs,
     context,
     readKept: () => (kept ??= readKeptDisks({ node, storage }, context)),
+    readRestores: () => (restores ??= readRestores(guests, reader)),
     readUse: () => (use ??= readStorageUse({ node, storage }, context)),
   };
   const disks = Map.groupBy(volumes.filter(mayBeDisk), ({ vmid }) => vmid);

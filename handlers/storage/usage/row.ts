@@ -2,6 +2,7 @@ import type { CommandOffer } from '../../../src/core/chat/card.ts';
 import type { Guest, ReplicationJob, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { StorageUse, StoredVolume } from '../../../src/core/cluster/guest-settings.ts';
 import type { KeptDisks } from '../../../src/core/cluster/kept-disks.ts';
+import type { ProxmoxTask } from '../../../src/core/cluster/tasks.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 
 /** One row of `storage space`: something that uses space. */
@@ -15,8 +16,12 @@ export interface UsageRow {
   readonly atLeast?: true;
   /** It could be deleted: why, and how. `offer` is a button, and `type` holds the lines to type on its node. */
   readonly go?: { readonly why: string; readonly offer?: CommandOffer; readonly type?: readonly string[] };
-  /** It may be an old disk that is kept since a restore. These lines find that out, and delete it only if it is not. */
-  readonly unlessKept?: readonly string[];
+  /** It may be an old disk from before a restore. `type` holds the lines for somebody who has decided to delete it. */
+  readonly unknown?: {
+    /** What is known of a restore of its guest. Without it, the doubt is whether a kept config names the disk. */
+    readonly restore?: string;
+    readonly type: readonly string[];
+  };
   /** It seems unused, and this is why that is not certain. */
   readonly doubt?: string;
 }
@@ -24,6 +29,15 @@ export interface UsageRow {
 export interface NodeStorage {
   readonly node: string;
   readonly storage: Storage;
+}
+
+/** The restores in the task list of one node. */
+export interface NodeRestores {
+  readonly restores: readonly ProxmoxTask[];
+  /** Those before this time, in epoch seconds, may be missing. */
+  readonly knownSince?: number | undefined;
+  /** Any may be missing, and this says why. */
+  readonly unread?: string;
 }
 
 export interface StorageScan extends NodeStorage {
@@ -34,6 +48,8 @@ export interface StorageScan extends NodeStorage {
   readUse(): Promise<StorageUse>;
   /** The disks on this storage that recoveries have kept. They are never offered. */
   readKept(): Promise<readonly KeptDisks[]>;
+  /** It asks every node, so it is called only before a disk of an existing guest is offered. */
+  readRestores(): Promise<readonly NodeRestores[]>;
 }
 
 export const totalVolumeSize = (volumes: readonly StoredVolume[]): number =>

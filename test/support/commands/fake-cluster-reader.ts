@@ -131,6 +131,8 @@ export interface FakeWorld {
   ahead?: number;
   /** What every node has done lately. */
   tasks?: ProxmoxTask[];
+  /** The nodes have forgotten the tasks before this time. */
+  tasksKeptSince?: number;
   /** Methods that throw, with the reason. */
   broken: Partial<Record<keyof VisibleCluster, string>>;
   /** Names of the methods that were called. */
@@ -576,7 +578,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     serverPruneJobs: Array.isArray(world.serverPruneJobs)
       ? async () => world.serverPruneJobs as ServerPruneJob[]
       : undefined,
-    tasks: async () => ({ tasks: world.tasks ?? [] }),
+    tasks: async () => ({ tasks: world.tasks ?? [], keptSince: world.tasksKeptSince }),
     async taskWithLog(upid) {
       const task = world.tasks?.find((one) => one.upid === upid);
       if (!task) throw new Error(`this view has no task ${upid}`);
