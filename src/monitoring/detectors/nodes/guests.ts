@@ -27,13 +27,13 @@ export function collectGuestsOfOutage(context: HaContext, name: string, outage: 
 }
 
 /** Returns the guests of the node that HA does not start elsewhere. */
-export function guestsLeftDown({ memory, world }: HaContext, name: string, { guests }: NodeOutageMemory): GuestName[] {
-  return guests.filter(({ vmid, sid }) => {
-    const service = memory.services[sid ?? ''] ?? memory.services[sidOfVmid(memory, vmid)];
-    const listed = world.guests[vmid];
-    const isManaged = service ? service.request !== 'ignored' : listed?.hastate !== undefined;
-    return !isManaged && listed?.node === name;
-  });
+export function guestsLeftDown(context: HaContext, name: string, { guests }: NodeOutageMemory): GuestName[] {
+  return guests.filter((guest) => !isManagedByHa(context, guest) && context.world.guests[guest.vmid]?.node === name);
+}
+
+function isManagedByHa({ memory, world }: HaContext, { vmid, sid }: GuestName): boolean {
+  const service = memory.services[sid ?? ''] ?? memory.services[sidOfVmid(memory, vmid)];
+  return service ? service.request !== 'ignored' : world.guests[vmid]?.hastate !== undefined;
 }
 
 /**
@@ -49,21 +49,40 @@ export function guestsAwaitingHa({ memory, world }: HaContext, name: string, out
   });
 }
 
+/** Finds a restore of the guest during this outage. Only that of the bot has the time of its backup. */
+function findRestore({ world }: HaContext, name: string, outage: NodeOutageMemory, vmid: number) {
+  const held = world.held?.[vmid];
+  // The record may be that of an earlier outage.
+  const backupAt = held?.node === name && (held.releasedAt ?? 0) >= outage.startedAt ? held.backupAt : undefined;
+  return backupAt !== undefined || outage.restored?.includes(vmid) ? { backupAt } : undefined;
+}
+
+/**
+ * Returns the guests that may turn up on another node by a person's doing. One whose config root has set aside is not
+ * listed, and so drops out of `stillDown`. Only its restore shows that the next guest with its number is the same one.
+ */
+export function guestsAwaitedElsewhere(context: HaContext, name: string, outage: NodeOutageMemory): GuestName[] {
+  const known = [...outage.stillDown, ...(outage.recovered ?? [])].map(({ vmid }) => vmid);
+  const restored = outage.guests.filter(
+    (guest) =>
+      findRestore(context, name, outage, guest.vmid) && !known.includes(guest.vmid) && !isManagedByHa(context, guest),
+  );
+  return [...outage.stillDown, ...restored];
+}
+
 /**
  * Notes the guests that a person started elsewhere, since HA did not. Their replication is reversed, and would delete on
  * this node what the replica lacked (PVE 9.2).
  */
-export function noteGuestsRecoveredByHand(
-  { memory, world, at }: HaContext,
-  name: string,
-  outage: NodeOutageMemory,
-): void {
+export function noteGuestsRecoveredByHand(context: HaContext, name: string, outage: NodeOutageMemory): void {
+  const { memory, world, at } = context;
   const aliveAt = memory.nodes[name]?.alive ?? outage.startedAt;
-  const known = [...outage.stillDown, ...(outage.recovered ?? [])].map(({ vmid }) => vmid);
+  const awaited = guestsAwaitedElsewhere(context, name, outage);
+  const known = [...awaited, ...(outage.recovered ?? [])].map(({ vmid }) => vmid);
   const foundLate = (outage.takenAway ?? [])
     .filter((vmid) => !known.includes(vmid))
     .map((vmid) => ({ vmid, type: world.guests[vmid]?.type, name: world.guests[vmid]?.name }));
-  for (const guest of [...outage.stillDown, ...foundLate]) {
+  for (const guest of [...awaited, ...foundLate]) {
     const to = world.guests[guest.vmid]?.node;
     if (to === undefined || to === name) continue;
     const byReplica = estimateDataLoss(memory, guest.vmid, name, to, aliveAt);
@@ -78,19 +97,17 @@ export function noteGuestsRecoveredByHand(
   for (const guest of outage.recovered ?? []) {
     const { node, status } = world.guests[guest.vmid] ?? {};
     const start = outage.starts?.[guest.vmid];
-    const held = world.held?.[guest.vmid];
-    // The record may be that of an earlier outage.
-    const backupAt = held?.node === name && (held.releasedAt ?? 0) >= outage.startedAt ? held.backupAt : undefined;
-    const isRestored = backupAt !== undefined || outage.restored?.includes(guest.vmid);
-    if (isRestored && guest.dataLoss.backupAt === undefined) {
+    const restore = findRestore(context, name, outage, guest.vmid);
+    if (restore && guest.dataLoss.backupAt === undefined) {
       guest.isRestored = true;
-      guest.dataLoss = estimateLossByRestore(memory, name, aliveAt, backupAt);
+      guest.dataLoss = estimateLossByRestore(memory, name, aliveAt, restore.backupAt);
     }
     // When the node returns, a moved guest may be listed as running by what that node reported before its outage.
     if (start?.node === guest.to) guest.upAt = start.upAt;
     else if (node === guest.to && status === 'running' && !memory.nodes[name]?.online) guest.upAt ??= at;
-    if (node !== name || guest.upAt !== undefined) continue;
-    // The guest did not start there, and was given back.
+    const isUndone = node === name || (node === undefined && restore !== undefined);
+    if (!isUndone || guest.upAt !== undefined) continue;
+    // The guest did not start there: it was given back, or its restore has failed and left the number free.
     outage.recovered = outage.recovered?.filter((other) => other !== guest);
     outage.rescue = outage.rescue.filter(({ job }) => !job.startsWith(`${guest.vmid}-`));
   }

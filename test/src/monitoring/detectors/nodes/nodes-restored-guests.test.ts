@@ -11,9 +11,12 @@ const FAILED_AT = Date.parse('2027-01-13T10:00Z') / 1000;
 const RECORD = { node: 'pve2', releasedAt: FAILED_AT + 300, backupAt: FAILED_AT - 5 * HOUR };
 const GUEST = { vmid: 101, type: 'qemu', name: 'wiki' };
 
+const outageWith = (known: object) =>
+  ({ startedAt: FAILED_AT, guests: [GUEST], stillDown: [], rescue: [], ...known }) as unknown as NodeOutageMemory;
+
 /** 101 was restored on pve1. Each poll knows one of these records of it. */
 function cardAfter(records: readonly (NonNullable<DetectorWorld['held']>[number] | undefined)[]): string {
-  const open = { startedAt: FAILED_AT, stillDown: [GUEST], restored: [101], rescue: [] } as unknown as NodeOutageMemory;
+  const open = outageWith({ stillDown: [GUEST], restored: [101] });
   const memory = { nodes: { pve2: { open } }, jobs: {}, replicas: {}, services: {} };
   for (const record of records) {
     const world = { guests: { 101: { ...GUEST, node: 'pve1', status: 'running' } }, held: record && { 101: record } };
@@ -42,4 +45,25 @@ test.each([
   ['nor does that of another node', [{ ...RECORD, node: 'pve3' }], UNKNOWN],
 ])('%s', (_, records, said) => {
   expect(cardAfter(records)).toMatch(said);
+});
+
+const ON_PVE1 = { 101: { ...GUEST, node: 'pve1', status: 'running' } };
+const BEING_RESTORED = { 101: { vmid: 101, type: 'qemu', node: 'pve1', status: 'stopped' } };
+const RESTORED = { ...GUEST, to: 'pve1', isRestored: true };
+const BY_TASK = { restored: [101] };
+
+// biome-ignore format: this is a table
+test.each<[string, object, object[], object[]]>([
+  ['is restored by its record', {}, [{ guests: ON_PVE1, held: { 101: RECORD } }], [{ ...RESTORED, dataLoss: { backupAt: RECORD.backupAt } }]],
+  ['is restored by its task', BY_TASK, [{ guests: ON_PVE1 }], [RESTORED]],
+  ['keeps its name while it is restored', BY_TASK, [{ guests: BEING_RESTORED }], [RESTORED]],
+  ['is not restored if that fails', BY_TASK, [{ guests: BEING_RESTORED }, { guests: {} }], []],
+  ['is not a new guest with its number', {}, [{ guests: ON_PVE1 }], []],
+  ['is left to the failover if HA manages it', BY_TASK, [{ guests: { 101: { ...ON_PVE1[101], hastate: 'started' } } }], []],
+])('a guest that was not listed after root had set its config aside %s', (_, known, worlds, recovered) => {
+  const open = outageWith(known);
+  const memory = { nodes: { pve2: { open } }, jobs: {}, replicas: {}, services: {} };
+  for (const world of worlds)
+    noteGuestsRecoveredByHand({ memory, world, at: FAILED_AT + 400 } as unknown as HaContext, 'pve2', open);
+  expect(open.recovered ?? []).toMatchObject(recovered);
 });
