@@ -53,8 +53,7 @@ export function describeDowntime(move: FailoverNews): CardText {
 export function describeLoss(move: FailoverNews): CardText {
   const { guest, dataLoss, to } = move;
   const loss = lossPart(move);
-  if (move.facts?.byHand)
-    return cardText`${vmidAndName(guest)}, recovered by hand on ${to ?? 'another node'}: ${loss}.`;
+  if (move.facts?.byHand) return cardText`${vmidAndName(guest)}, recovered on ${to ?? 'another node'}: ${loss}.`;
   if (dataLoss?.seconds && !dataLoss.disks) return cardText`${vmidAndName(guest)} ${loss}.`;
   return cardText`${vmidAndName(guest)}: ${loss}.`;
 }

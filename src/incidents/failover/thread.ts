@@ -30,7 +30,7 @@ export function splitOffRecovery(news: News): readonly News[] {
   const ofRecovery = news.lines.filter(isOfRecovery);
   if (ofRecovery.length === 0) return [news];
   const ofNode = news.lines.filter((line) => !ofRecovery.includes(line));
-  const fate = recovered.every(({ isRestored }) => isRestored) ? 'restored' : 'moved by hand';
+  const fate = recovered.every(({ isRestored }) => isRestored) ? 'restored' : 'moved';
   const recovery = worded(`Guests of ${news.node ?? 'the node'} were ${fate}`, ofRecovery);
   return [
     { ...news, ...worded(news.title, ofNode, news.advice) },

@@ -38,7 +38,7 @@ test('one order holds on every card until the changes are safe, and what is left
   // Ceph waits as long as a reboot may take.
   await runWithAlerts(world, 900, 25);
   await world.alice.reads('Ceph', 'Next: do not start or reconnect ovh2');
-  await world.alice.reads('Failover from ovh2', '104 mongodb, recovered by hand on ovh1: lost up to');
+  await world.alice.reads('Failover from ovh2', '104 mongodb, recovered on ovh1: lost up to');
   for (const command of [
     'quorum',
     'system show ceph',
@@ -69,7 +69,7 @@ test('one order holds on every card until the changes are safe, and what is left
   await runWithAlerts(world, 20);
   await world.alice.reads(
     'ovh2 is back, replication of 103 nutrition, 104 mongodb is DISABLED',
-    '104 mongodb, recovered by hand',
+    '104 mongodb, recovered on',
   );
   expect(await answerTo('alert list')).toContain('replication of 103 nutrition, 104 mongodb is DISABLED');
   // The card of the node still follows when it has long been resolved.

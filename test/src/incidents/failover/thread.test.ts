@@ -12,7 +12,7 @@ const LOST = { ...OF_OUTAGE, kind: 'node-lost', severity: 'critical', startedAt:
 
 function fenced(...vmids: number[]): News {
   const recovered = vmids.map((vmid) => ({ vmid, to: 'ovh3' }));
-  const lines = recovered.map((guest) => cardText`${guestPart(guest)} was started on ovh3 by hand.`);
+  const lines = recovered.map((guest) => cardText`${guestPart(guest)} was started on ovh3.`);
   return { ...LOST, ...worded('Node FENCED: ovh2', lines), facts: { state: 'fenced', recovered } };
 }
 
@@ -41,7 +41,7 @@ function repliesTo(...reports: News[]): string[] {
 test('the fencing is one reply, and the guests that people start elsewhere are another', () => {
   expect(repliesTo(fenced(), fenced(101), fenced(101, 102))).toEqual([
     'Node FENCED: ovh2',
-    'Guests of ovh2 were moved by hand\n101 was started on ovh3 by hand.\n102 was started on ovh3 by hand.',
+    'Guests of ovh2 were moved\n101 was started on ovh3.\n102 was started on ovh3.',
   ]);
 });
 
