@@ -23,7 +23,7 @@ describe('a node is back', () => {
     ['and that guest is meant to be stopped', {}, failedMove({}, 'stopped'), 'resolved', 'node-back info'],
     ['and that guest is of another node', {}, failedMove({ from: 'ovh3' }), 'resolved', 'node-back info'],
   ])('%s', (_, more, service, alertState, kind) => {
-    const outage = { kind: 'node-lost', startedAt: NOW - 600, stillDown: [], moved: 1, confirmed: true, said: 'x', rescue: [], ...more };
+    const outage = { kind: 'node-lost', startedAt: NOW - 600, guests: [], stillDown: [], moved: 1, confirmed: true, said: 'x', rescue: [], ...more };
     const node = { open: outage } as { open?: object; unsolved?: object };
     const services = service ? { 'ct:103': service } : {};
     const news = reportedBy((context) => reportNodeBack(context, 'ovh2', node as never, outage as never), { services });
@@ -38,7 +38,7 @@ describe('a node is back', () => {
     ['and a guest is down', {}, failedMove(), { stillDown: [], up: NOW }],
     ['with changes that only it has', { rescue: [{ job: '103-0' }] }, undefined, { rescue: [{ job: '103-0' }] }],
   ])('%s, and these facts go with it', (_, more, service, facts) => {
-    const outage = { kind: 'node-lost', startedAt: NOW - 600, stillDown: [], moved: 1, confirmed: true, said: 'x', rescue: [], ...more };
+    const outage = { kind: 'node-lost', startedAt: NOW - 600, guests: [], stillDown: [], moved: 1, confirmed: true, said: 'x', rescue: [], ...more };
     const services = service ? { 'ct:103': service } : {};
     const news = reportedBy((context) => reportNodeBack(context, 'ovh2', { open: outage, cutSilent: true } as never, outage as never), { services });
     expect(news).toMatchObject([{ incident: 'node/ovh2', node: 'ovh2', at: NOW, startedAt: NOW - 600 }]);
@@ -55,7 +55,7 @@ describe('a node is back', () => {
     ['and had fallen silent without quorum', { moved: 0 }, { ...cutOff, cutSilent: true }, /is back/, undefined],
     ['and was never cut off', { moved: 0 }, {}, /is back/, undefined],
   ])('%s, which its words say', (_, more, node, text, stillDown) => {
-    const outage = { kind: 'node-lost', startedAt: NOW - 600, stillDown: [], moved: 1, confirmed: true, said: 'x', rescue: [], ...more };
+    const outage = { kind: 'node-lost', startedAt: NOW - 600, guests: [], stillDown: [], moved: 1, confirmed: true, said: 'x', rescue: [], ...more };
     const news = reportedBy((context) => reportNodeBack(context, 'ovh2', { ...node } as never, outage as never));
     expect(news).toMatchObject([{ text: expect.stringMatching(text), facts: { stillDown } }]);
   });
@@ -90,6 +90,7 @@ describe('a node is back', () => {
   test('and its last guest runs only later, so the alert ends with the time of its return', () => {
     const outage = {
       kind: 'node-lost',
+      guests: [],
       startedAt: NOW - 600,
       stillDown: [],
       moved: 1,
