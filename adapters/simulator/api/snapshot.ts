@@ -1,14 +1,17 @@
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
+import { hasNewestRules } from '../cluster/versions.ts';
 import { guestDigest } from '../cluster/world.ts';
 import {
   type ApiRoute,
   type ApiRow,
   guestPrivilegeCheck,
+  isParamOn,
   type RouteCall,
   requireAnyPrivilege,
   requireGuestInTask,
   requireGuestOnNode,
+  requirePrivileges,
   serverError,
   taskSpec,
 } from './call.ts';
@@ -46,6 +49,15 @@ function startSnapshotTask(call: RouteCall, kind: SimulatedGuest['kind'], verb: 
     requireWritableConfig(call, kind, guest.vmid);
     await work(call, guest, snapname, run);
   });
+}
+
+/** Since qemu-server 9.2.16, a rollback that stops or starts a VM takes the right to do that (source). */
+function requireRollbackRights(call: RouteCall, kind: SimulatedGuest['kind']): void {
+  const path = `/vms/${call.params.vmid}`;
+  requireAnyPrivilege(call, path, 'VM.Snapshot', 'VM.Snapshot.Rollback');
+  if (kind !== 'qemu' || !hasNewestRules(call.world, call.node)) return;
+  const isRunning = call.world.state.guests.get(Number(call.params.vmid))?.running;
+  if (isRunning || isParamOn(call, 'start')) requirePrivileges(call, path, 'VM.PowerMgmt');
 }
 
 function startCreate(call: RouteCall, kind: SimulatedGuest['kind']): string {
@@ -141,8 +153,7 @@ export const snapshotRoutes: ApiRoute[] = (['lxc', 'qemu'] as const).flatMap((ki
       method: 'POST',
       path: `${path}/{snapname}/rollback`,
       rules: { ...snapshotIds, start: flagParam },
-      checkRights: (call) =>
-        requireAnyPrivilege(call, `/vms/${call.params.vmid}`, 'VM.Snapshot', 'VM.Snapshot.Rollback'),
+      checkRights: (call) => requireRollbackRights(call, kind),
       run: (call) => startSnapshotTask(call, kind, 'rollback', rollBackToSnapshot),
     },
     {

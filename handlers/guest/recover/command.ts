@@ -7,8 +7,9 @@ import {
   type PlanPreview,
 } from '../../../src/core/commands/command.ts';
 import { POWER_GUEST } from '../../../src/core/operations/guest/power.ts';
+import { RESTORE_GUEST } from '../../../src/core/operations/guest/restore.ts';
 import { checksOldCopies, joinOldCopies } from '../../../src/core/operations/old-copies.ts';
-import { PRIVILEGES_IF_REPLICATED } from '../../../src/core/operations/privileges.ts';
+import { optionalPrivileges, PRIVILEGES_IF_REPLICATED } from '../../../src/core/operations/privileges.ts';
 import type { Danger } from '../../../src/core/plans/dangers.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import { RUNNING_STATES, type RunRecord } from '../../../src/core/plans/request.ts';
@@ -70,7 +71,11 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
     positional: ['vmid'],
     action: `${noun}.recover`,
     byHand: recoverByHand(type),
-    privileges: [...POWER_GUEST.privileges, ...PRIVILEGES_IF_REPLICATED],
+    privileges: [
+      ...POWER_GUEST.privileges,
+      ...PRIVILEGES_IF_REPLICATED,
+      ...optionalPrivileges(RESTORE_GUEST.privileges, 'cannot restore a guest that has no replica'),
+    ],
     risk: 'disruptive',
     needsSsh: { verbs: ['guest.adopt', 'guest.rehome'] },
     version: 1,

@@ -11,6 +11,10 @@ export function anyGuestPrivilegeOf(...needs: readonly RequiredPrivileges[]): re
   return [guestPrivileges(...onGuests), ...needs.filter(({ path }) => path !== '/vms')];
 }
 
+/** For the privileges that only a part of a command needs. `without` says what it then cannot do. */
+export const optionalPrivileges = (needs: readonly RequiredPrivileges[], without: string): RequiredPrivileges[] =>
+  needs.map((need) => ({ ...need, without }));
+
 export const DISK_SPACE_PRIVILEGE: RequiredPrivileges = { path: '/storage', privileges: ['Datastore.AllocateSpace'] };
 
 export const NETWORK_PRIVILEGE: RequiredPrivileges = { path: '/sdn/zones/localnetwork', privileges: ['SDN.Use'] };

@@ -11,6 +11,20 @@ describe('rights', () => {
     );
   });
 
+  test.each([
+    [{ pve: '9.2' }, 'Permission check failed (/vms/200, VM.PowerMgmt)'],
+    [{ pve: '9.2', asRecorded: true }, 'OK'],
+  ] as const)(
+    'on %j, the rollback of a running VM without the right to stop it answers %s',
+    async (options, reason) => {
+      const client = await openTestClient(options);
+      client.simulator.world.state.roles.set('Snapshots', { privs: ['VM.Snapshot'], special: false });
+      client.simulator.grant('bascule@pve', '/vms/200', 'Snapshots');
+      const { node } = client.simulator.world.state.guests.get(200)!;
+      expect((await client.call('POST', `/nodes/${node}/qemu/200/snapshot/v1/rollback`)).reason).toBe(reason);
+    },
+  );
+
   test('without rights the lists are empty and the single answers refused', async () => {
     const client = await openTestClient();
     const none = { token: 'nobody@pve!none' };
