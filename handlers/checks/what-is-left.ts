@@ -65,7 +65,12 @@ async function replicaDangers(
   const [jobs, nodes] = await Promise.all([context.reader.replicationJobs(), context.everything.nodes()]);
   // Nothing is deleted on a target that has left the cluster.
   if (!jobs.some(({ id, target }) => removed.includes(id) && nodes.some(({ name }) => name === target))) return [];
-  const others = (await readJobsWithState(guest, context)).filter(({ job }) => !removed.includes(job.id));
+  const all = await readJobsWithState(guest, context);
+  const { leaving = [], others = [] } = Object.groupBy(all, ({ job }) =>
+    removed.includes(job.id) ? 'leaving' : 'others',
+  );
+  // A copy from before an overwrite is no replica, and renewing it is how the guest gets one.
+  if (leaving.length > 0 && leaving.every(({ state }) => state?.hasReplacedDisks)) return [];
   const stale = others.flatMap((other) => whyReplicaIsStale(other, context) ?? []);
   if (stale.length < others.length) return [];
   const says =

@@ -37,6 +37,7 @@ export interface ClusterSetupsParts {
   readonly seenGuest?: (cluster: string, vmid: number) => Omit<ByHandGuest, 'vmid'> | undefined;
   /** Gives the backup jobs as monitoring last saw them. Proxmox is asked only where it has not read them. */
   readonly seenBackupJobs?: (cluster: string) => ByHandFacts['backupJobs'];
+  readonly readSetAside?: (cluster: string) => Promise<ByHandFacts['setAside']>;
 }
 
 /** Rights, jobs and HA groups seldom change, and an open alert is drawn every few seconds. */
@@ -196,6 +197,9 @@ export class ClusterSetups {
   async #readForLines(cluster: string): Promise<void> {
     const unseen = FOR_LINES.filter((fact) => fact !== 'backupJobs' || !this.#parts.seenBackupJobs?.(cluster));
     await Promise.all(unseen.map((fact) => this.#read(cluster, fact)));
+    // These records are in the store, and so are always read anew.
+    const setAside = await this.#parts.readSetAside?.(cluster);
+    this.#facts.set(cluster, { ...this.#facts.get(cluster), setAside });
   }
 
   /** Reads a fact again if that is due. While Proxmox does not answer, the last answer stays. */

@@ -2,7 +2,7 @@ import { isCopyOfReplacedDisks } from '../../../src/core/backups/replaced-disks.
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { Guest, Node, ReplicationJob, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { Failed, type FailureText, throwRefusal } from '../../../src/core/failure.ts';
+import { Failed, type RefusalText, throwRefusal } from '../../../src/core/failure.ts';
 import type { LostGuest, LostGuestArgs, ZfsSnapshot } from '../../../src/core/node-program/nodes.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { systemDiskOf } from '../../../src/core/pve/copied-disks.ts';
@@ -133,7 +133,7 @@ function disksOf(guest: LostGuest) {
 /** No node that could be read has all disks of the guest. */
 export interface NoCopy {
   /** Why not, and what a person can do. */
-  readonly refusal: FailureText;
+  readonly refusal: RefusalText;
   /** The advice of the refusal leads to data that may be newer than any backup. */
   readonly hasOtherWay: boolean;
   readonly isReplicated: boolean;
@@ -193,8 +193,7 @@ function describeNoCopy(guest: Guest, possible: readonly GuestReplica[], context
   const { node: from } = guest;
   const zfsCopy = diskCopyStatusOf(copiedDisks(guest, context.copies), toSeconds(context.clock.now()));
   if (zfsCopy) {
-    const refusal: FailureText = {
-      what: '',
+    const refusal: RefusalText = {
       why: `The bot starts only replicas of Proxmox, and this guest has none. By zfs send: ${zfsCopy.says}`,
       next: cardText`bring ${from} back; if that is impossible, ${asCode('{root}recovery plan')} says what to type`,
       needs: [from],
@@ -212,8 +211,7 @@ function describeNoCopy(guest: Guest, possible: readonly GuestReplica[], context
   if (partial) {
     const keys = partial.missing.join(' and ');
     const line = asCode(lineToSetDisksAside(guest, partial.missing));
-    const refusal: FailureText = {
-      what: '',
+    const refusal: RefusalText = {
       why: `${why}. That data stays on ${from}, where the next replication may delete it`,
       next: cardText`if the guest can run without ${keys}, recover it again after typing this on ${partial.node}: ${line}. Otherwise look for a backup that has this data: ${asCode('{root}backup list')}`,
     };
@@ -223,8 +221,7 @@ function describeNoCopy(guest: Guest, possible: readonly GuestReplica[], context
       newerData: `${partial.node} may have newer data of its disks, apart from ${keys}.`,
     };
   }
-  const refusal: FailureText = {
-    what: '',
+  const refusal: RefusalText = {
     why,
     next: cardText`bring ${from} back; if that is impossible, restore its last backup: ${asCode('{root}backup list')}`,
     needs: [from],
@@ -355,9 +352,15 @@ function refuseWithoutSsh(
   candidates: readonly string[],
 ): never {
   const to = candidates[0] ?? 'the other node';
+  const why = `The bot has no SSH access to ${candidates.join(' or ') || 'any node that is up'}, and Proxmox has no API call for this`;
+  if (jobs.some((job) => job.target === to && job.lastSeenWithReplacedDisks))
+    throwRefusal('unavailable', {
+      why: `${why}. The copy on ${to} is from before the guest was restored`,
+      next: cardText`${asCode('{root}recovery plan')} says what to type`,
+    });
   const lines = linesToStart({ vmid, type, from: node, to, jobs: jobs.map(({ id }) => id) });
   return throwRefusal('unavailable', {
-    why: `The bot has no SSH access to ${candidates.join(' or ') || 'any node that is up'}, and Proxmox has no API call for this`,
+    why,
     next: cardText`if you have seen that ${node} is off, on ${to}: ${asCode(lines.join(' && '))}`,
   });
 }

@@ -18,12 +18,17 @@ export const unlockByHand =
 
 export const recoverByHand =
   (type: GuestType) =>
-  ({ target }: { readonly target?: string }, { guest, replicationJobs, haSetup }: ByHandFacts): ByHand | undefined => {
+  (
+    { target }: { readonly target?: string },
+    { guest, replicationJobs, haSetup, setAside }: ByHandFacts,
+  ): ByHand | undefined => {
     // Without its jobs the lines would let replication overwrite the newer disks.
     if (!guest?.node || !replicationJobs) return undefined;
     const { vmid, node: from } = guest;
     const own = replicationJobs.filter((job) => job.guest === vmid);
     if (guest.isNodeUp && target !== undefined) {
+      // Kept disks go with their kept config, and only the node program can tell which file that is.
+      if (setAside?.some((kept) => kept.vmid === vmid && kept.node === target)) return undefined;
       const jobs = own.some((job) => job.target === target) ? own.map(({ id }) => id) : [];
       const home = haSetup?.rules.find(({ guests }) => guests.includes(haSid({ vmid, type })));
       const failsBack = jobs.length > 0 && home?.nodes.some(({ priority }) => priority > haPriorityOf(home, target));
@@ -37,10 +42,13 @@ export const recoverByHand =
         lines: [linesToMoveInHa({ vmid, type }, target, [...keeping, ...ending]).join(' &&\n')],
       };
     }
-    const enabled = own.filter(({ disabled }) => !disabled);
-    const to = target ?? [...enabled, ...own].find((job) => job.target !== from)?.target;
+    const replicas = own.filter((job) => !job.lastSeenWithReplacedDisks);
+    const enabled = replicas.filter(({ disabled }) => !disabled);
+    const to = target ?? [...enabled, ...replicas].find((job) => job.target !== from)?.target;
+    const hasReplica = replicas.some((job) => job.target === to);
+    // The guest would not start there, or from the disks that it had before an overwrite. It needs a restore.
+    if (!hasReplica && (guest.hasLocalDisks || replicas.length < own.length)) return undefined;
     const steps = linesToStart({ vmid, type, from, to: to ?? 'NODE', jobs: own.map(({ id }) => id) });
-    const hasReplica = own.some((job) => job.target === to);
     const needs = hasReplica
       ? ''
       : ` The guest has no replica there, so all its disks must be on shared storage. If they are not, ask the bot to recover ${from}: it says how to restore the guest.`;

@@ -136,7 +136,9 @@ function fateOf(
   const up = holdings.nodes.filter(haStartsGuestsOn).map(nameOf);
   const survival = survivalOf(detail, holdings, home);
   const all = survival.standbys().filter(({ node }) => up.includes(node));
-  const replicas = holdings.jobs.filter(({ disabled, removing }) => !disabled && !removing).map(({ target }) => target);
+  const replicas = holdings.jobs
+    .filter((job) => !job.disabled && !job.removing && !job.lastSeenWithReplacedDisks)
+    .map(({ target }) => target);
   // Of a guest that cannot be read only its replication is known.
   const fit = all.filter(({ node, lacks }) => (unread ? replicas.includes(node) : !lacks)).map(({ node }) => node);
   const best = emptiestFirst(fit, freeMemory)[0];

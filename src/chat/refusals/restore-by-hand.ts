@@ -46,7 +46,8 @@ async function needsRestore(guest: Guest, reader: VisibleCluster): Promise<boole
   const [nodes, jobs, services] = await Promise.all([reader.nodes(), reader.replicationJobs(), reader.haServices()]);
   const up = nodes.filter(({ online }) => online).map(({ name }) => name);
   const [node] = up;
-  if (node === undefined || up.includes(guest.node) || jobs.some((job) => job.guest === guest.vmid)) return false;
+  const hasReplica = jobs.some((job) => job.guest === guest.vmid && !job.lastSeenWithReplacedDisks);
+  if (node === undefined || up.includes(guest.node) || hasReplica) return false;
   if (services.some(({ sid }) => sid.endsWith(`:${guest.vmid}`))) return false;
   const shared = (await reader.storages(node)).filter((storage) => storage.shared).map(({ id }) => id);
   if ((await reader.disksOf({ ...guest, node }, shared)).length > 0) return false;

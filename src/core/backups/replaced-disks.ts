@@ -40,8 +40,12 @@ export async function noteReplacedDisks(store: Settings, cluster: string, { prob
   });
 }
 
-/** Its readers mark the jobs whose last copy is of replaced disks. */
-export function withReplacedDisks<C extends ClusterConnection>(connection: C, store: Settings): C {
+/** Its readers mark the jobs whose last copy is of replaced disks. `seenJobs` gives the ids of those that monitoring knows. */
+export function withReplacedDisks<C extends ClusterConnection>(
+  connection: C,
+  store: Settings,
+  seenJobs: () => Promise<readonly string[]>,
+): C {
   return {
     ...connection,
     reader(recallGuest) {
@@ -50,6 +54,13 @@ export function withReplacedDisks<C extends ClusterConnection>(connection: C, st
       const replacedDisks = () => (loaded ??= loadReplacedDisks(store, connection.name));
       return withOverrides(reader, {
         replacedDisks,
+        async replicationJobs() {
+          const jobs = await reader.replicationJobs();
+          const replaced = jobs.length > 0 ? await replacedDisks() : {};
+          if (!jobs.some(({ guest }) => guest in replaced)) return jobs;
+          const seen = await seenJobs();
+          return jobs.map((job) => (seen.includes(job.id) ? { ...job, lastSeenWithReplacedDisks: true } : job));
+        },
         async replicationState(node) {
           const states = await reader.replicationState(node);
           const replaced = states.length > 0 ? await replacedDisks() : undefined;

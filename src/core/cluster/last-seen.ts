@@ -16,6 +16,10 @@ export interface LastSeenCluster {
   readonly usesHa?: boolean;
   /** The last successful run of each replication job, in epoch seconds. */
   readonly replicas: readonly { readonly vmid: number; readonly target: string; readonly at: number }[];
+  /** The ids of the jobs whose last copy is from before an overwrite of their guest. `replicas` lacks them. */
+  readonly jobsOfReplacedDisks?: readonly string[];
+  /** The guests of unreachable nodes that are known to have a disk outside shared storage. */
+  readonly strandedWithLocalDisks?: readonly number[];
   readonly storages: readonly LastSeenStorage[];
   readonly datastores?: readonly { readonly server: string; readonly datastore: string }[];
   /** How many packages waited on a node, and when they were counted. A node that never had any is missing. */

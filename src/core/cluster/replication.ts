@@ -15,6 +15,11 @@ export interface ReplicationJob {
   readonly unknownOptions?: readonly string[];
   /** The job is marked for removal. Its id stays taken until the next round of Proxmox's scheduler. */
   readonly removing: boolean;
+  /**
+   * Monitoring has seen no copy since the guest was overwritten. This is for when the guest's node is down: otherwise the
+   * state of the job knows better.
+   */
+  readonly lastSeenWithReplacedDisks?: true;
 }
 
 export interface ReplicationState {

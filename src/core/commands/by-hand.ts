@@ -29,6 +29,8 @@ export interface ByHandGuest {
   readonly node?: string;
   readonly isNodeUp?: boolean;
   readonly pool?: string;
+  /** Its node is down, and it is known to have a disk outside shared storage. */
+  readonly hasLocalDisks?: boolean;
 }
 
 /** What is known of the cluster. Anything may be missing, since lines are needed most while Proxmox does not answer. */
@@ -42,4 +44,6 @@ export interface ByHandFacts {
   >[];
   readonly nodeCount?: number;
   readonly haSetup?: HaSetup;
+  /** The configs that were set aside for a restore, each with the node that keeps its disks. */
+  readonly setAside?: readonly { readonly vmid: number; readonly node: string }[];
 }

@@ -71,6 +71,10 @@ const secondJob =
       world.states.push({ ...world.states.find(({ id }) => id === '103-0')!, id: '103-1', target: 'ovh2', ...state });
   };
 
+const overwritten: Given = ({ world }) => {
+  world.states = world.states.map((state) => ({ ...state, hasReplacedDisks: true }));
+};
+
 const OF_VM = [10, 34, 58].map((hours) => prunable(200, hours, 'qemu'));
 const SYSTEM_DISK = 'local-zfs:vm-200-disk-0';
 const deletesOldestOfVm = deleteBackup({ vmid: 200, backup: OF_VM[2]!.volid });
@@ -128,6 +132,7 @@ test.each<Row>([
   ['lets a damaged one go', deletes(1), NOTHING, backups(SKIPPED, FAILED)],
 
   ['warns of deleting the only replica', removeJob, lastReplica('only replica')],
+  ['does not mind deleting a copy from before an overwrite', removeJob, NOTHING, overwritten],
   ['counts a current replica', removeJob, NOTHING, secondJob({})],
   ['does not count one without a copy', removeJob, lastReplica('no copy on ovh2'), secondJob({ lastSync: 0 })],
   ['does not count a failing one', removeJob, lastReplica('failing'), secondJob({ failCount: 3 })],

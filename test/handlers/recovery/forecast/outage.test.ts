@@ -46,3 +46,14 @@ test('no start is promised under an HA rule that is not understood', async () =>
   expect(card.lines?.[0]).toContain('HA starts 0 guests');
   expect(markdownOf(card)).toContain('it is not known whether HA starts it, because of a new rule');
 });
+
+test.each([
+  ['is started from its replica', {}, true],
+  ['is not started from a copy from before its overwrite', { lastSeenWithReplacedDisks: true } as const, false],
+])('a guest whose node is down %s', async (_, mark, isStarted) => {
+  const down = world();
+  down.nodes = down.nodes.map((node) => (node.name === 'ovh1' ? { ...node, online: false } : node));
+  down.jobs = down.jobs.map((job) => (job.guest === 103 ? { ...job, ...mark } : job));
+  const page = partOf(await pageOf(down), 'If ovh1 fails');
+  expect(page.includes('/etc/pve/nodes/ovh3/lxc/')).toBe(isStarted);
+});

@@ -22,8 +22,23 @@ test.each<[string, StepState, number, number, boolean]>([
   const step = replaceStep({ node: 'ovh1', type: 'lxc', vmid: 103, name: 'wiki' }, 'nas:backup/a', '', {});
   await noteReplacedDisks(store, 'off', step, { name: 'replace', says: '', note: '', sent: 1, state, upid: UPID });
   const connection = { name: 'off', reader: () => ({ replicationState: async () => [{ guest, lastSync }] }) };
-  const [job] = await withReplacedDisks(connection as unknown as ClusterConnection, store)
+  const [job] = await withReplacedDisks(connection as unknown as ClusterConnection, store, async () => [])
     .reader()
     .replicationState('ovh1');
   expect(job?.hasReplacedDisks === true).toBe(expected);
+});
+
+test.each([
+  ['has seen no copy since the overwrite', { 103: RESTORED_AT }, ['103-0'], [true, undefined]],
+  ['has seen a newer copy', { 103: RESTORED_AT }, [], [undefined, undefined]],
+  ['is not asked, since no guest of a job was overwritten', { 200: RESTORED_AT }, ['103-0'], [undefined, undefined]],
+])('a job is marked for the failure of its node if monitoring %s', async (_, replaced, seen, expected) => {
+  const store = { setting: async () => JSON.stringify(replaced), saveSetting: async () => undefined };
+  const given = { replicationJobs: async () => [103, 104].map((guest) => ({ id: `${guest}-0`, guest })) };
+  const connection = { name: 'off', reader: () => given } as unknown as ClusterConnection;
+  const jobs = await withReplacedDisks(connection, store, async () => seen)
+    .reader()
+    .replicationJobs();
+  expect(jobs.map((job) => job.lastSeenWithReplacedDisks)).toEqual(expected);
+  expect(Object.keys(given)).toEqual(['replicationJobs']);
 });

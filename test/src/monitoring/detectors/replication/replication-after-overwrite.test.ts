@@ -57,11 +57,11 @@ test('the replica of an overwritten guest has no tick until its next run, and ca
   const node = overwritten();
   expect(node.minutesUntilAlerts([jobOf(100)], 4 * MINUTE)).toEqual({});
   expect(node.states(NINE + 4 * MINUTE)).toEqual(['excused']);
-  expect(lastSeenIn(node.memory)?.replicas).toEqual([]);
+  expect(lastSeenIn(node.memory)).toMatchObject({ replicas: [], jobsOfReplacedDisks: ['100-0'] });
 
   node.looks([jobOf(100, copiedAt(NINE + 4 * MINUTE))], NINE + 5 * MINUTE);
   expect(node.states(NINE + 5 * MINUTE)).toEqual(['good']);
-  expect(lastSeenIn(node.memory)?.replicas).toHaveLength(1);
+  expect(lastSeenIn(node.memory)).toMatchObject({ replicas: [{ vmid: 100 }], jobsOfReplacedDisks: [] });
 });
 
 test('a run that does not come after an overwrite is as late as any other', () => {
