@@ -8,6 +8,7 @@ import { isCdOrCloudInit } from '../../pve/volumes.ts';
 import { SET_ASIDE_RECORDS, type SetAside, setAsideKey } from '../../store/set-aside.ts';
 import { quoteForShell } from '../../text/shell-word.ts';
 import { nodeCall } from '../../verbs/call.ts';
+import { storageOfVolume } from '../lookups.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../node-verb.ts';
 import { recordStep } from '../record.ts';
 
@@ -101,6 +102,6 @@ export function setAsideLine(guests: readonly Pick<GuestRef, 'vmid' | 'type' | '
  */
 export function freeUnlessNamedLine(volid: string, node: string | undefined): string {
   // A linked clone is written with or without its base.
-  const pattern = quoteForShell(`${volid.split(':')[0]}:.*${volumeName(volid)}`);
+  const pattern = quoteForShell(`${storageOfVolume(volid)}:.*${volumeName(volid)}`);
   return `grep -sw ${pattern} /etc/pve/nodes/${node ?? '*'}/*/*.conf* || pvesm free ${quoteForShell(volid)}`;
 }
