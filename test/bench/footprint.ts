@@ -59,6 +59,8 @@ export async function footprintRows(folder: string, cluster: Cluster, starts: nu
       await Promise.race([answered.promise, footprint]);
       await pause(APART_MS);
     };
+    // The figures are for a warm compile cache. A bot writes that only after some seconds, when the next has begun.
+    await measure(setup, startBascule('warm-up'), 0);
     for (let start = 0; start < starts; start++) {
       await startAndLetRest('ours', startBascule(String(start)));
       if (setup.platforms.length === 1) await startAndLetRest('bare', startBare);
