@@ -306,7 +306,7 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
     test: 'claims that address',
   },
   {
-    claim: 'The table shows which of its lists of guests also limit each verb',
+    claim: 'shows which of its lists of guests also limit each verb',
     file: 'test/adapters/ssh/agent/security-page.slow.test.ts',
     test: 'limits exactly the verbs',
   },

@@ -5,13 +5,13 @@ import { eachTestHasContainer, key, MARKER, node } from './container.ts';
 import { normalArgs } from './hostile.ts';
 import { OPEN_CONFIG } from './world.ts';
 
-/** Holds the table of verbs in SECURITY.md against what the real program refuses. */
+/** Holds the table of verbs that SECURITY.md refers to against what the real program refuses. */
 
-const page = readFileSync(new URL('../../../../SECURITY.md', import.meta.url), 'utf8');
-const table = /^\| Verbs \| Limited by .*?\n\n/ms.exec(page)![0];
+const page = readFileSync(new URL('../../../../docs/reference/rights.md', import.meta.url), 'utf8');
+const table = /<!-- actions -->.*<!-- \/actions -->/s.exec(page)![0];
 const namesIn = (cell = '') => [...cell.matchAll(/`([\w.]+)`/g)].map(([, name]) => name!);
 const claims = table.split('\n').flatMap((row) => {
-  const [, verbs, lists] = row.split('|');
+  const [, verbs, , lists] = row.split('|');
   return namesIn(verbs).map((verb) => ({ verb, lists: namesIn(lists) }));
 });
 
