@@ -202,6 +202,8 @@ export class SameGuestCheck {
       const marker = fillPlaceholders(RUN_MARKER, { run: id });
       return hasMarker(found.description, marker) ? undefined : isAnother;
     }
+    // A kept config brings its own identity, name and network cards. The node has checked that it is this guest's.
+    if (this.#request.plan.steps.slice(0, stepsSent).some((step) => swapsConfigOf(step, guest.vmid))) return undefined;
     const isSame = hasSameIdentity(found, guest);
     if (isSame === false) return isAnother;
     // The probe of a destroy goes by the MAC address, and would take a guest with another one for gone.
@@ -245,6 +247,11 @@ const guestChanges = ({ call, probe }: PlannedStep): readonly GuestChange[] =>
 function changesToCheck(step: PlannedStep): readonly GuestChange[] {
   // A step that only writes a record of the bot does not touch the guest.
   return isRecordWrite(step.call) ? [] : guestChanges(step);
+}
+
+function swapsConfigOf({ call }: PlannedStep, vmid: number): boolean {
+  if (!isNodeCall(call) || call.verb !== 'guest.return') return false;
+  return 'aside' in call.args && call.args['vmid'] === vmid;
 }
 
 function needsCheck(change: GuestChange): boolean {

@@ -9,9 +9,11 @@ import { destroyStep } from '../../../../src/core/operations/guest/destroy.ts';
 import { rebootStep, shutdownStep, startStep } from '../../../../src/core/operations/guest/power.ts';
 import { settingsStep } from '../../../../src/core/operations/guest/settings.ts';
 import { nodePowerStep } from '../../../../src/core/operations/node/power.ts';
+import { nodeProgramStep } from '../../../../src/core/operations/node-verb.ts';
 import { removeReplicationStep, switchReplicationStep } from '../../../../src/core/operations/replication.ts';
 import { rollbackStep } from '../../../../src/core/operations/snapshots.ts';
 import type { PlannedStep } from '../../../../src/core/plans/plan.ts';
+import { nodeCall } from '../../../../src/core/verbs/call.ts';
 import { SameGuestCheck } from '../../../../src/runs/guards/same-guest.ts';
 import type { RunnerParts } from '../../../../src/runs/runner-hooks.ts';
 import {
@@ -71,6 +73,14 @@ const restoreStep = {
   call: { ...create.call, params: { vmid: 103, restore: 1, force: 1, ostemplate: 'nas:backup/vzdump-lxc-103.tar' } },
 } as unknown as PlannedStep;
 
+const swap = (vmid: number) =>
+  nodeProgramStep(
+    nodeCall({ cluster: 'off', node: 'ovh1' }, 'guest.return', { vmid, type: 'lxc', to: 'ovh1', aside: 'd' }),
+    { name: 'swap', says: 'Swapping' },
+  );
+const uid = 'a'.repeat(20);
+const registeredAnew = { planned: { pveIdentity: { uid, rtime: 2 } }, found: is({ pveIdentity: { uid, rtime: 1 } }) };
+
 // biome-ignore format: this is a table
 test.each<[string, Scenario, RegExp | undefined]>([
   ['the guest is the same', { found: is(), lookup: destroyed }, undefined],
@@ -95,6 +105,11 @@ test.each<[string, Scenario, RegExp | undefined]>([
   ['the run has rolled it back', { steps: [protectionStep(CT, true), ...after(rollbackStep(CT, 'a'))], found: is({ identity: 'other', name: 'old' }) }, undefined],
   ['the run has rolled another guest back', { steps: after(rollbackStep(VM, 'a')), found: is({ identity: 'other' }) }, ANOTHER],
   ['this very step is to roll it back', { steps: [rollbackStep(CT, 'a')], found: is({ identity: 'other' }) }, ANOTHER],
+  ['it has another time of registration', registeredAnew, ANOTHER],
+  ['the run has given it a kept config with that time', { ...registeredAnew, steps: after(swap(103)) }, undefined],
+  ['the run has given it a kept config with another name and address', { steps: after(swap(103)), found: is({ identity: 'other', name: 'old' }) }, undefined],
+  ['the run has given another guest a kept config', { ...registeredAnew, steps: after(swap(104)) }, ANOTHER],
+  ['this very step is to give it a kept config', { ...registeredAnew, steps: [swap(103)] }, ANOTHER],
   ['it has no network card', noCard, undefined],
   ['it has none, and its number was destroyed since', { ...noCard, lookup: destroyed }, ANOTHER],
   ['it has another name', { found: is({ name: 'db' }) }, /another name/],
