@@ -12,7 +12,8 @@ const usage = `npm run simulator -- [--site NAME] [--pve 8.4|9.2|9.3] [--port 0]
 
   --site     demo: four nodes with ZFS (default); homelab: one node with LVM-thin and DHCP;
              one-host: the same with mostly VMs; two-nodes: those guests, replicated with ZFS;
-             company: three nodes with Ceph, VLANs and an SDN vnet
+             company: three nodes with Ceph, VLANs and an SDN vnet;
+             untidy: three nodes with one guest of each awkward kind
   --pve      version of Proxmox VE to simulate (default 9.2)
   --port     port of the first node; 0 is any free port, as for the other nodes
   --host     address to listen on

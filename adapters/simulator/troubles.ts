@@ -260,5 +260,10 @@ const smallSiteTroubles = (node: string, backupStorage: string) => [
   failingUpdate(node),
   failingBoot(node),
 ];
+export const untidyTroubles = [
+  ...backupTroubles('pve2', 'pbs', 100, 'Container 100 wiki'),
+  failingUpdate('pve2'),
+  failingBoot('pve2'),
+];
 export const oneHostTroubles = smallSiteTroubles('pve', 'usb');
 export const twoNodesTroubles = [forcedQuorum, ...smallSiteTroubles('pve2', 'backups')];

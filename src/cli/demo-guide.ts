@@ -32,6 +32,30 @@ export const twoNodesTour: DemoTour = (simulator, audit) => [
   ...worstNightSteps(simulator, audit),
 ];
 
+export const untidyTour: DemoTour = ({ world }, audit) => [
+  {
+    part: 'Awkward guests',
+    title: 'Look at 102 photos',
+    about: 'It has a bind mount. Each of the other guests is awkward in another way.',
+    person: 'alice',
+    send: 'ct show 102',
+    happened: () => audit.has('read', 'ct show'),
+  },
+  {
+    title: 'See what the backups leave out',
+    about: 'Four guests have data that no backup holds.',
+    person: 'alice',
+    send: 'backup list',
+    happened: () => audit.has('read', 'backup list'),
+  },
+  {
+    title: 'Turn off pve2',
+    about: 'Wait for the alert, which says how each guest can come back.',
+    flip: { id: 'pve2', on: false },
+    happened: () => !world.node('pve2').powered,
+  },
+];
+
 const monthlyUpdateSteps = (audit: Audit, nodes: string, fact: Fact, about: string): readonly GuideStep[] => [
   {
     part: 'The monthly update',

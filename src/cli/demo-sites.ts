@@ -10,10 +10,10 @@ import {
   withVmSources,
 } from '../../adapters/simulator/index.ts';
 import { newSshKey } from '../../adapters/simulator/ssh-server.ts';
-import { demoTroubles, oneHostTroubles, twoNodesTroubles } from '../../adapters/simulator/troubles.ts';
+import { demoTroubles, oneHostTroubles, twoNodesTroubles, untidyTroubles } from '../../adapters/simulator/troubles.ts';
 import { GIB } from '../core/basics/byte-units.ts';
 import { GUEST_RULES, NODE_RULES } from '../core/site/house-rules.ts';
-import { type DemoTour, fourNodesTour, oneHostTour, twoNodesTour } from './demo-guide.ts';
+import { type DemoTour, fourNodesTour, oneHostTour, twoNodesTour, untidyTour } from './demo-guide.ts';
 
 /**
  * The demo has up to five people, with ids of the web chat. Nina and Dana have keys on GitHub too, but their accounts
@@ -140,5 +140,16 @@ const twoNodes: DemoSite = {
   prepare: oneHost.prepare,
 };
 
+const untidy: DemoSite = {
+  about: 'Three nodes with awkward guests',
+  people: DEMO_PEOPLE.slice(0, 3),
+  troubles: untidyTroubles,
+  shellOn: 'pve1',
+  tour: untidyTour,
+  cluster: { house: { rules: HOME_RULES } },
+  simulate: (pve) => ({ world: SITE_WORLDS.untidy(pve) }),
+  prepare: (simulator) => simulator.allowVms('200-299'),
+};
+
 /** `bascule demo --site NAME` shows one of these. */
-export const DEMO_SITES = { 'one-host': oneHost, 'two-nodes': twoNodes, 'four-nodes': fourNodes } as const;
+export const DEMO_SITES = { 'one-host': oneHost, 'two-nodes': twoNodes, 'four-nodes': fourNodes, untidy } as const;

@@ -51,6 +51,7 @@ export function buildWorld(spec: WorldSpec, pve: SimulatedPveVersion, clock: Sim
   for (const template of spec.templates ?? []) volumes.push(...templateVolumes(template, storages, [...nodes.keys()]));
   const guests = (spec.guests ?? []).map((each) => buildGuest(each, storages, volumes, clock));
   state.guests = new Map(guests.map((guest) => [guest.vmid, guest]));
+  for (const { id, servedBy } of spec.storages) if (servedBy !== undefined) tieToServer(state, id, servedBy);
   for (const job of state.jobs.values()) seedReplication(job, state, nodes, volumes, clock);
   seedHa(state, nodes, clock);
   for (const each of spec.guests ?? []) if (each.pool !== undefined) state.pools.get(each.pool)?.vms.push(each.vmid);
@@ -69,6 +70,18 @@ export function buildWorld(spec: WorldSpec, pve: SimulatedPveVersion, clock: Sim
   world.hasTwoNodeRule = spec.hasTwoNodeRule ?? false;
   for (const guest of guests) if (runsPve93(world.node(guest.node))) noteConfigWrite(world, guest);
   return world;
+}
+
+/** A guest stops and starts in many ways, so the storage looks at its server whenever it is asked. */
+function tieToServer({ storages, guests }: ClusterState, id: string, vmid: number): void {
+  let isSwitchedOff = false;
+  Object.defineProperty(storages.get(id), 'offline', {
+    enumerable: true,
+    get: () => isSwitchedOff || !guests.get(vmid)?.running,
+    set: (value: boolean) => {
+      isSwitchedOff = value;
+    },
+  });
 }
 
 /** Jobs have run before the world begins: the target holds a copy and the source remembers when. */
@@ -275,13 +288,20 @@ function buildGuest(
     storages.find((each) => each.id === (spec.storage ?? 'local-zfs')) ??
     storages.find((each) => (kind === 'lxc' ? /rootdir|ct-vol/ : /images|vm-vol/).test(each.content.join()));
   if (!storage) throw new Error(`no storage for guest ${spec.vmid}`);
-  const root = rootVolume(spec, kind, storage);
+  const root = diskVolume(spec, kind, storage, 0);
   volumes.push(root);
   const drives: SimulatedGuest['config'] = {};
   for (const { key, name, options, size } of (spec.drives ?? []).map((drive) => SMALL_DRIVES[drive])) {
     const volid = root.volid.replace('disk-0', name);
     volumes.push({ ...root, volid, size, used: size });
     drives[key] = `${volid},${options}`;
+  }
+  for (const [index, { key, disk, options, storage: id = storage.id }] of (spec.moreDisks ?? []).entries()) {
+    const place = storages.find((each) => each.id === id);
+    if (!place) throw new Error(`no storage ${id} for guest ${spec.vmid}`);
+    const volume = diskVolume({ ...spec, disk }, kind, place, index + (spec.drives?.includes('efi') ? 2 : 1));
+    volumes.push(volume);
+    drives[key] = [volume.volid, options, `size=${disk}G`].filter(Boolean).join(',');
   }
   const running = spec.running ?? true;
   return {
@@ -301,11 +321,16 @@ function buildGuest(
   };
 }
 
-function rootVolume(spec: GuestSpec, kind: SimulatedGuest['kind'], storage: SimulatedStorage): SimulatedVolume {
+function diskVolume(
+  spec: GuestSpec,
+  kind: SimulatedGuest['kind'],
+  storage: SimulatedStorage,
+  number: number,
+): SimulatedVolume {
   const size = spec.disk ?? 8;
   const zfs = storage.type === 'zfspool';
   const isSubvolume = kind === 'lxc' && zfs;
-  const name = `${isSubvolume ? 'subvol' : 'vm'}-${spec.vmid}-disk-0`;
+  const name = `${isSubvolume ? 'subvol' : 'vm'}-${spec.vmid}-disk-${number}`;
   const isFile = ['dir', 'nfs', 'btrfs'].includes(storage.type);
   const format = spec.format ?? 'raw';
   const ending = isFile || format === 'qcow2' ? `.${format}` : '';

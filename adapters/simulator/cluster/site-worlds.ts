@@ -1,6 +1,7 @@
 import { GIB } from '../../../src/core/basics/byte-units.ts';
 import { basculeRights, demoWorld } from './demo-world.ts';
 import type { GuestSpec, SimulatedPveVersion, WorldSpec } from './types.ts';
+import { untidyWorld } from './untidy-world.ts';
 
 /** Sites whose habits differ from those of the demo, so that nothing counts on its names, storages or network. */
 
@@ -168,5 +169,6 @@ export const SITE_WORLDS = {
   company: companyWorld,
   'one-host': oneHostWorld,
   'two-nodes': twoNodesWorld,
+  untidy: untidyWorld,
 } as const;
 export type SimulatedSiteName = keyof typeof SITE_WORLDS;

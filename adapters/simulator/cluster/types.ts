@@ -97,6 +97,8 @@ export interface StorageSpec {
   pool?: string;
   /** LVM lists this `lvmthin` storage as the thin pool `pve/data`, which can fail. */
   hasThinPool?: true;
+  /** Its server is this guest, so it answers only while that runs. */
+  servedBy?: number;
   /** Further settings: `server`, `export`, `snapshot-as-volume-chain` … */
   place?: Readonly<Record<string, string>>;
 }
@@ -124,6 +126,8 @@ export interface GuestSpec {
   storage?: string;
   /** GiB of the first disk. */
   disk?: number;
+  /** Further disks or mount points, by default on the storage of the first. `options` reads like `backup=0`. */
+  moreDisks?: readonly { key: string; disk: number; storage?: string; options?: string }[];
   /** A VM gets these drives too, on the same storage. */
   drives?: readonly ('efi' | 'cloud-init')[];
   tags?: string;
