@@ -1,7 +1,6 @@
 import { Failed } from '../../core/failure.ts';
 import { type MemberPlan, membersOfPlan } from '../../core/plans/members.ts';
 import { isNodeCall, type OffNode } from '../../core/plans/plan.ts';
-import type { StoppedBy } from '../../core/plans/request.ts';
 import { throwIfInterrupted } from '../abort-signal.ts';
 import type { RunContext, RunJournal } from '../steps/journal.ts';
 import { STOPPED_ON_REQUEST } from '../undo/undo.ts';
@@ -20,16 +19,7 @@ import {
   startOrderOf,
   takeOverOf,
 } from './joint-recovery.ts';
-
-/** Ends the run. It is called only once the steps that run beside each other have ended. */
-export type EndRun = () => Promise<void>;
-
-/** What a recovery asks of its run. */
-export interface StepPerformer {
-  /** Performs the guest's steps before number `end`, as far as an earlier process has not. */
-  perform(member: MemberPlan, end: number): Promise<EndRun | undefined>;
-  stop(note: string, by?: StoppedBy): EndRun;
-}
+import type { EndRun, StepPerformer } from './run-course.ts';
 
 const WATCH_PAUSE_MS = 5000;
 /** A restore may have taken an hour, so a node that does not answer for a minute is no reason to give its guest back. */

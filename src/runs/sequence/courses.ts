@@ -1,0 +1,15 @@
+import { restoresInRecovery } from '../../core/operations/guest/recovery-calls.ts';
+import { isJointRecovery } from '../queue.ts';
+import { TestCopy } from '../undo/test-copy.ts';
+import { BackupTestCourse } from './backup-test-course.ts';
+import { RecoveryCourse } from './recovery-course.ts';
+import type { CourseTools, RunCourse } from './run-course.ts';
+import { UsualCourse } from './usual-course.ts';
+
+/** The stored request decides, so that a process which resumes the run chooses the same. */
+export function courseOf(tools: CourseTools): RunCourse {
+  const { request } = tools.context;
+  if (isJointRecovery(request) || restoresInRecovery(request.plan)) return new RecoveryCourse(tools);
+  const copy = TestCopy.of(tools.context, tools.journal);
+  return copy ? new BackupTestCourse(tools, copy) : new UsualCourse(tools);
+}
