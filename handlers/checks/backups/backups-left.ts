@@ -39,7 +39,7 @@ import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { readExclusions, volumesNotBackedUp } from '../../guest/backups.ts';
 import { whyDisksAreUnseen } from '../../guest/missing-disks.ts';
 import { volumesDeletedWithGuest } from '../../guest/own-disks.ts';
-import { isLeftOutVmDisk } from '../../guest/restore/kept-disks.ts';
+import { isLeftOutVmDisk } from '../../guest/restore/spared-disks.ts';
 import { excludedPathFacts } from './excluded-paths.ts';
 import { failedTestDangers, readFailedTests, withFailedTests } from './failed-tests.ts';
 

@@ -9,7 +9,7 @@ import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { restoredGuestType } from './copy-cards.ts';
 import { restoreInPlaceResult, startOffer } from './in-place-cards.ts';
 import type { InPlaceIntent } from './intent.ts';
-import { nameKeptDisks } from './kept-disks.ts';
+import { nameKeptDisks } from './spared-disks.ts';
 
 /** An overwrite can end at any step. These cards say in what state that leaves the guest, and offer the step that fits. */
 

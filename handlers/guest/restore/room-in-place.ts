@@ -6,7 +6,7 @@ import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { hasTrait } from '../../../src/core/pve/storage-types.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
-import { disksDeletedByRestore } from './kept-disks.ts';
+import { disksDeletedByRestore } from './spared-disks.ts';
 import { isListedAtFullSize, leavesTooLittleRoom } from './storage.ts';
 
 /** Proxmox deletes a VM's disks before it allocates the new ones (qemu-server 9.2, source), so their room counts. */

@@ -1,8 +1,8 @@
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
-import { findKeptDisks, type KeptDisks } from '../../../src/core/cluster/kept-disks.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { unlessFailed } from '../../../src/core/failure.ts';
 import { otherNodeOfJob } from '../../../src/core/ha/old-copies.ts';
+import { findKeptDisks, type KeptDisks } from '../../../src/core/old-disks/find-kept.ts';
 import { setAsideRecord } from '../../../src/core/operations/guest/set-aside.ts';
 import { recordStep } from '../../../src/core/operations/record.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';

@@ -1,7 +1,7 @@
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { StorageUse } from '../../../src/core/cluster/guest-settings.ts';
-import { findKeptDisks, type KeptDisks } from '../../../src/core/cluster/kept-disks.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
+import { findKeptDisks, type KeptDisks } from '../../../src/core/old-disks/find-kept.ts';
 import { mayBeDisk } from '../../../src/core/pve/content-types.ts';
 import { readSetAside } from '../../../src/core/store/set-aside.ts';
 import { countOf } from '../../../src/core/text/format.ts';

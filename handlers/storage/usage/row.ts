@@ -1,9 +1,9 @@
 import type { CommandOffer } from '../../../src/core/chat/card.ts';
 import type { Guest, ReplicationJob, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { StorageUse, StoredVolume } from '../../../src/core/cluster/guest-settings.ts';
-import type { KeptDisks } from '../../../src/core/cluster/kept-disks.ts';
 import type { ProxmoxTask } from '../../../src/core/cluster/tasks.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
+import type { KeptDisks } from '../../../src/core/old-disks/find-kept.ts';
 
 /** One row of `storage space`: something that uses space. */
 export interface UsageRow {

@@ -1,13 +1,13 @@
 import type { Observation } from '../../core/alerts/news.ts';
 import { MINUTE, toSeconds } from '../../core/basics/time-units.ts';
 import type { ClusterConnection } from '../../core/cluster/cluster.ts';
-import { findKeptDisks } from '../../core/cluster/kept-disks.ts';
+import { findKeptDisks } from '../../core/old-disks/find-kept.ts';
 import type { Plan } from '../../core/plans/plan.ts';
 import type { KeptRecord } from '../../core/store/kept-records.ts';
 import { readRecentlySetAside, readSetAside, SET_ASIDE_RECORDS, setAsideKey } from '../../core/store/set-aside.ts';
 import { memoryOf } from '../all-detectors/detector-list.ts';
 import type { DetectorMemory } from '../all-detectors/index.ts';
-import { KEPT_DISKS_ENDPOINT, keptDisksDetector } from '../conditions/kept-disks.ts';
+import { KEPT_DISKS_ENDPOINT, keptDisksDetector } from '../conditions/left-to-do.ts';
 import type { PollerParts } from './poller-types.ts';
 
 const LIST_DISKS_EVERY = 5 * MINUTE;

@@ -224,7 +224,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'room-for-all': `start ${MOVES} ${SIZES} onboot no-onboot tags address recover resize-disk back-up
     job-add job-run job-enable job-disable job-remove`,
   'ha-state': `start shutdown reboot ${MOVES} replace destroy rollback ${OTHERS}`,
-  'kept-disks': 'destroy replace remove-disk',
+  'deletes-kept-disks': 'destroy replace remove-disk',
   'kept-off': `start ${MOVES} recover create ${RESTORES} job-add job-run job-enable ${HA_STAYS} ha-remove rule-set
     rule-remove node-reboot node-shutdown node-return maintenance-on maintenance-off download`,
   leaver: 'give-access',
@@ -239,7 +239,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'node-online': EVERY.replaceAll(/\b(rule-set|rule-remove|retention|schedule|remove-job|stop-backup) /g, ''),
   'node-spare': 'node-empty',
   'old-access': `${RESTORES} rollback recover`,
-  'old-disks': 'job-add',
+  'replica-target-empty': 'job-add',
   'first-copy': 'job-add',
   'pending-settings': 'start shutdown reboot with-node move move-by-ha ha-add ha-add-stopped ha-start ha-disable',
   'privileged-root': `create give-access ${RESTORES}`,
@@ -252,7 +252,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'quorum-margin': 'create shutdown reboot move move-by-ha',
   'raw-lines': 'restore replace',
   'removed-job': 'remove-job',
-  'restored-disks': RESTORES,
+  'disks-in-backup': RESTORES,
   'root-only': RESTORES,
   'serves-own-backup': 'replace',
   'same-address': `start reboot recover create ${RESTORES} rollback onboot address ha-add ha-start`,

@@ -1,5 +1,5 @@
 import { test } from 'vitest';
-import { restoredDisksCheck } from '../../../handlers/checks/restored-disks.ts';
+import { disksInBackupCheck } from '../../../handlers/checks/disks-in-backup.ts';
 import type { ArchivedDisk } from '../../../src/core/backups/backups.ts';
 import { GIB } from '../../support/commands/fake-cluster-reader.ts';
 import { disks, storage } from '../../support/commands/scenario.ts';
@@ -29,7 +29,7 @@ test.each<Row>([
   ['goes by the storage that the disk itself is given', restore({ given: { storage: 'tank', mp0: 'local-zfs:0' } }), NOTHING, unsized],
   ['leaves the sizes of a VM to its archive', restore({ type: 'qemu', given: { storage: 'tank' } }), NOTHING, unsized],
 ])('the check restored-disks %s', (_name, changes, finds, ...given) =>
-  expectFindings(restoredDisksCheck, changes, finds, tank('lvmthin'), ...given),
+  expectFindings(disksInBackupCheck, changes, finds, tank('lvmthin'), ...given),
 );
 
 test.each<Row>(
@@ -37,7 +37,7 @@ test.each<Row>(
     (type): Row => [`takes a disk without a size on ${type}`, onTank, NOTHING, unsized, tank(type)],
   ),
 )('the check restored-disks %s', (_name, changes, finds, ...given) =>
-  expectFindings(restoredDisksCheck, changes, finds, tank('lvmthin'), ...given),
+  expectFindings(disksInBackupCheck, changes, finds, tank('lvmthin'), ...given),
 );
 
 const thick = (id: string, free?: number) => storage(id, { type: 'lvm', free: free && free * GIB });
@@ -57,12 +57,12 @@ test.each<Row>([
   ['lets a thin pool promise more', replace({ given: onSan }), NOTHING, storage('san', { type: 'lvmthin' })],
   ['leaves a VM alone, whose old disks are deleted first', replace({ type: 'qemu', given: { storage: 'san' } }), NOTHING],
 ])('on thick LVM, the check restored-disks %s', (_name, changes, finds, ...given) =>
-  expectFindings(restoredDisksCheck, changes, finds, thick('san', 200), twoDisks, ...given),
+  expectFindings(disksInBackupCheck, changes, finds, thick('san', 200), twoDisks, ...given),
 );
 
 test('the check restored-disks refuses a disk without a size that is itself given to LVM', () =>
   expectFindings(
-    restoredDisksCheck,
+    disksInBackupCheck,
     restore({ given: { storage: 'local-zfs', mp0: 'tank:0' } }),
     refused('conflict', 'tank (lvm)'),
     storage('tank', { type: 'lvm' }),
@@ -73,5 +73,5 @@ test.each<Row>([
   ['does not judge a disk without a size where no storage is given', restore(), NOTHING],
   ['leaves a storage that is not listed to another check', restore({ given: { storage: 'gone' } }), NOTHING],
 ])('the check restored-disks %s', (_name, changes, finds, ...given) =>
-  expectFindings(restoredDisksCheck, changes, finds, unsized, ...given),
+  expectFindings(disksInBackupCheck, changes, finds, unsized, ...given),
 );

@@ -1,5 +1,5 @@
 import { test } from 'vitest';
-import { oldDisksCheck } from '../../../handlers/checks/old-disks.ts';
+import { replicaTargetEmptyCheck } from '../../../handlers/checks/replica-target-empty.ts';
 import { disks, off, storage, unanswered, world } from '../../support/commands/scenario.ts';
 import { expectFindings, NOTHING, type Row, refused } from './findings.ts';
 import { create, ROOT_DISK, replication } from './sample-changes.ts';
@@ -25,11 +25,11 @@ test.each<Row>([
   ['refuses although another job is removed', [remove, add], refused('conflict', 'already has'), left(103)],
   ['does not look on a storage whose disk is left out', add, NOTHING, storage('tank'), left(103, 'tank'), disks(103, { rootfs: ROOT_DISK, mp0: 'tank:subvol-103-disk-1,replicate=0' })],
   ['does not take an unread storage for an empty one', add, refused('unavailable', 'timeout'), unanswered('contents')],
-])('the check old-disks %s', (_name, ...row) => expectFindings(oldDisksCheck, ...row));
+])('the check old-disks %s', (_name, ...row) => expectFindings(replicaTargetEmptyCheck, ...row));
 
 test('the check old-disks goes by the storages of a guest that is yet to be made', () =>
   expectFindings(
-    oldDisksCheck,
+    replicaTargetEmptyCheck,
     [create({ vmid: 151 }), create({ given: { rootfs: 'tank:8' } }), addFor150],
     refused('conflict', 'tank:subvol-150-disk-4'),
     storage('tank'),
@@ -38,7 +38,7 @@ test('the check old-disks goes by the storages of a guest that is yet to be made
 
 test('the check old-disks leaves a guest on a node that is off to another check', () =>
   expectFindings(
-    oldDisksCheck,
+    replicaTargetEmptyCheck,
     replication({ how: 'add', job: '103-1', target: 'ovh2' }),
     NOTHING,
     off('ovh1'),

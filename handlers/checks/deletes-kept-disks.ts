@@ -10,8 +10,8 @@ import { formatDayNear } from '../../src/core/text/format.ts';
  * A rescan, with which each restore of a VM ends, enters the disks that a recovery has kept into the config as unused.
  * From then on Proxmox deletes them with the guest, and with a container's overwrite (Proxmox VE 9.2).
  */
-export const keptDisksCheck = defineCheck({
-  name: 'kept-disks',
+export const deletesKeptDisksCheck = defineCheck({
+  name: 'deletes-kept-disks',
   kinds: ['destroy', 'replace', 'remove-disk'],
   async inspect(changes, context) {
     const withUnused = changes.filter(({ vmid }) => context.configured(vmid)?.volumes.some(isUnusedDisk));

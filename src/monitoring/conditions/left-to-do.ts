@@ -1,7 +1,7 @@
 import { worded } from '../../core/alerts/advice.ts';
 import { type DetectorWorld, endsAs, type GuestName } from '../../core/alerts/news.ts';
 import type { CardText, CommandOffer } from '../../core/chat/card.ts';
-import type { KeptDisks } from '../../core/cluster/kept-disks.ts';
+import type { KeptDisks } from '../../core/old-disks/find-kept.ts';
 import { GUEST_NOUN, GUEST_TOOL } from '../../core/pve/type-words.ts';
 import { setAsideKey } from '../../core/store/set-aside.ts';
 import { cardText, commandText } from '../../core/text/card-text.ts';

@@ -1,10 +1,10 @@
+import type { ClusterReader, Guest, Volume } from '../cluster/cluster.ts';
 import { unlessFailed } from '../failure.ts';
 import { otherNodeOfJob } from '../ha/old-copies.ts';
 import { isSameVolume } from '../pve/volume-use.ts';
 import { isUnusedDisk } from '../pve/volumes.ts';
 import type { SetAside } from '../store/set-aside.ts';
 import { mapWithLimit } from '../waiting/slices.ts';
-import type { ClusterReader, Guest, Volume } from './cluster.ts';
 
 /**
  * A config that was set aside names disks that may be gone, and a later disk may have got the name of one: on a node that

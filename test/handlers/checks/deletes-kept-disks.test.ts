@@ -1,5 +1,5 @@
 import { test } from 'vitest';
-import { keptDisksCheck } from '../../../handlers/checks/kept-disks.ts';
+import { deletesKeptDisksCheck } from '../../../handlers/checks/deletes-kept-disks.ts';
 import { around, disks, guest } from '../../support/commands/scenario.ts';
 import { keeping, OLD_DISK, setAside } from '../../support/commands/set-aside.ts';
 import { expectFindings, NOTHING, note, type Row, risk } from './findings.ts';
@@ -20,4 +20,4 @@ test.each<Row>([
   ['a present disk that has the name of an old one is not the old one', destroy(), NOTHING, kept({ volumes: [ROOT_DISK] }), rescanned],
   ['the record of another cluster does not count', destroy(), NOTHING, kept({ cluster: 'other' }), rescanned],
   ['nor that of another guest', destroy(), NOTHING, kept({ vmid: 110 }), rescanned],
-])('%s', (_, ...row) => expectFindings(keptDisksCheck, ...row));
+])('%s', (_, ...row) => expectFindings(deletesKeptDisksCheck, ...row));

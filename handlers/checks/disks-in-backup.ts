@@ -15,8 +15,8 @@ import {
 import { isRestore, type PlannedRestore, readPlannedRestores } from './changes/restores.ts';
 
 /** A backup may lack the data of a disk, and never holds that of a bind mount. */
-export const restoredDisksCheck = defineCheck({
-  name: 'restored-disks',
+export const disksInBackupCheck = defineCheck({
+  name: 'disks-in-backup',
   kinds: ['create', 'replace'],
   concerns: isRestore,
   async inspect(changes, context) {

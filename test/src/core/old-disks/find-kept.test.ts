@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { findKeptDisks } from '../../../../src/core/cluster/kept-disks.ts';
+import { findKeptDisks } from '../../../../src/core/old-disks/find-kept.ts';
 import {
   answering,
   contextOf,

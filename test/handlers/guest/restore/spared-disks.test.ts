@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import {
   assertLeftOutDisksStay,
-  findKeptDisks,
+  findSparedDisks,
   withPendingBackupFlags,
-} from '../../../../handlers/guest/restore/kept-disks.ts';
+} from '../../../../handlers/guest/restore/spared-disks.ts';
 import { parseArchivedConfig } from '../../../../src/core/pve/archived-guest.ts';
 import { parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
 import { orRefusal } from '../../../support/commands/outcomes.ts';
@@ -59,7 +59,7 @@ test.each<[string, string, unknown, ...Given[]]>([
   const archived = parseArchivedConfig(`scsi0: ${SYSTEM}\n${inBackup}\n`);
   const find = async () => {
     assertLeftOutDisksStay(vm, archived);
-    return findKeptDisks(vm, archived, [], context);
+    return findSparedDisks(vm, archived, [], context);
   };
   expect(await orRefusal(find, () => 'refused')).toEqual(expected);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { KeptDisks } from '../../../../src/core/cluster/kept-disks.ts';
+import type { KeptDisks } from '../../../../src/core/old-disks/find-kept.ts';
 import { setAsideKey } from '../../../../src/core/store/set-aside.ts';
-import { KEPT_DISKS_ENDPOINT } from '../../../../src/monitoring/conditions/kept-disks.ts';
+import { KEPT_DISKS_ENDPOINT } from '../../../../src/monitoring/conditions/left-to-do.ts';
 import { OLD_DISK, setAside } from '../../../support/commands/set-aside.ts';
 import { type Case, PolledCluster } from '../alert-state.ts';
 import { PlainDetectorDriver } from '../detector-driver.ts';

@@ -42,7 +42,7 @@ export function assertLeftOutDisksStay(guest: GuestDetail, archived: ArchivedGue
 }
 
 /** `lostDisks` are in the config, but not on the node. */
-export async function findKeptDisks(
+export async function findSparedDisks(
   guest: GuestDetail,
   archived: ArchivedGuest,
   lostDisks: readonly Volume[],

@@ -3,8 +3,8 @@ import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import { assertNoOldDisks } from '../replication/safeguards/newer-data.ts';
 
 /** A new replication job must find no disks with the guest's vmid on its target: they may be all that is left of something. */
-export const oldDisksCheck = defineCheck({
-  name: 'old-disks',
+export const replicaTargetEmptyCheck = defineCheck({
+  name: 'replica-target-empty',
   kinds: ['replication'],
   concerns: ({ how }) => how === 'add',
   async inspect(changes, context) {
