@@ -89,7 +89,7 @@ async function judgeSource(guest: GuestDetail, volid: string, context: CheckCont
     reader.backupGuest(guest.node, volid),
   ]);
   const source = backups.find((backup) => backup.volid === volid);
-  // The check restored-disks names the disks that the archive lists without their data. A VM keeps what it leaves out.
+  // The check disks-in-backup names the disks that the archive lists without their data. A VM keeps what it leaves out.
   const isNamed = (key: string) => archived.disks.some((disk) => disk.key === key && !disk.held);
   const volumes = guest.volumes.filter((volume) => !isNamed(volume.key) && !isLeftOutVmDisk(guest, volume));
   if (!source) return {};

@@ -6,6 +6,7 @@ import type { Fact } from '../../../src/core/chat/card.ts';
 import type { Backup, Guest, ReplicationJob, Volume } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { throwRefusal, unlessFailed } from '../../../src/core/failure.ts';
+import { contentsBesideBackup, keptContentsStep } from '../../../src/core/old-disks/contents.ts';
 import { startStep } from '../../../src/core/operations/guest/power.ts';
 import { restoreStep, withNotesOf } from '../../../src/core/operations/guest/restore.ts';
 import { releaseNumberStep, setAsideOf, setAsideSteps } from '../../../src/core/operations/guest/set-aside.ts';
@@ -199,13 +200,18 @@ function restoreSteps(
   const [hold, setAside] = setAsideSteps(aside, place.node);
   const ifAtHome = { home: { node: from, type, vmid }, elsewhere: place.node };
   const description = `Restored from its backup of ${formatIsoDateTime(toMs(backup.at), zone).slice(0, 16)} for ${asker.id} by Bascule\n${RUN_MARKER}`;
-  const plain = restoreStep(restored, backup.volid, { ...restoreParameters(type, chosen), description, start: 0 });
+  // A guest that lacks something must not start at the next boot either.
+  const parameters = { ...restoreParameters(type, chosen), ...(lacks.length > 0 && { onboot: 0 }) };
+  const plain = restoreStep(restored, backup.volid, { ...parameters, description, start: 0 });
   const {
     undo: _destroy,
     byHand: _lines,
     ...restore
   } = archived.notes ? withNotesOf(backup.volid, place.node, plain) : plain;
   const goesWith = setAside.name;
+  const { onboot, volumes } = setupOfLostGuest(chosen.lost);
+  const lack = lacks.length > 0 && { lacks, hadOnboot: onboot };
+  const contents = keptContentsStep(aside, { ...contentsBesideBackup(volumes, backup, archived), ...lack });
   return [
     {
       ...hold,
@@ -214,6 +220,7 @@ function restoreSteps(
     },
     { ...setAside, whileOff },
     { ...restore, probe: { kind: 'guest-restored', node: place.node, type, vmid, isRecovery: true }, goesWith },
+    { ...contents, secures: true, goesWith },
     { ...releaseNumberStep(aside), secures: true },
     ...drives.map(({ key, volid }) => ({ ...emptyDriveStep(restored, key, volid), goesWith })),
     ...(lacks.length === 0 ? [{ ...startStep(restored), whileOff }] : []),

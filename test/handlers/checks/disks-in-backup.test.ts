@@ -28,7 +28,7 @@ test.each<Row>([
   ['takes one with a size there', onTank, NOTHING, disk({ size: 1 })],
   ['goes by the storage that the disk itself is given', restore({ given: { storage: 'tank', mp0: 'local-zfs:0' } }), NOTHING, unsized],
   ['leaves the sizes of a VM to its archive', restore({ type: 'qemu', given: { storage: 'tank' } }), NOTHING, unsized],
-])('the check restored-disks %s', (_name, changes, finds, ...given) =>
+])('the check disks-in-backup %s', (_name, changes, finds, ...given) =>
   expectFindings(disksInBackupCheck, changes, finds, tank('lvmthin'), ...given),
 );
 
@@ -36,7 +36,7 @@ test.each<Row>(
   ['zfspool', 'btrfs', 'dir', 'nfs', 'cifs', 'glusterfs'].map(
     (type): Row => [`takes a disk without a size on ${type}`, onTank, NOTHING, unsized, tank(type)],
   ),
-)('the check restored-disks %s', (_name, changes, finds, ...given) =>
+)('the check disks-in-backup %s', (_name, changes, finds, ...given) =>
   expectFindings(disksInBackupCheck, changes, finds, tank('lvmthin'), ...given),
 );
 
@@ -56,11 +56,11 @@ test.each<Row>([
   ['does not take unknown space for none', replace({ given: onSan }), NOTHING, thick('san')],
   ['lets a thin pool promise more', replace({ given: onSan }), NOTHING, storage('san', { type: 'lvmthin' })],
   ['leaves a VM alone, whose old disks are deleted first', replace({ type: 'qemu', given: { storage: 'san' } }), NOTHING],
-])('on thick LVM, the check restored-disks %s', (_name, changes, finds, ...given) =>
+])('on thick LVM, the check disks-in-backup %s', (_name, changes, finds, ...given) =>
   expectFindings(disksInBackupCheck, changes, finds, thick('san', 200), twoDisks, ...given),
 );
 
-test('the check restored-disks refuses a disk without a size that is itself given to LVM', () =>
+test('the check disks-in-backup refuses a disk without a size that is itself given to LVM', () =>
   expectFindings(
     disksInBackupCheck,
     restore({ given: { storage: 'local-zfs', mp0: 'tank:0' } }),
@@ -72,6 +72,6 @@ test('the check restored-disks refuses a disk without a size that is itself give
 test.each<Row>([
   ['does not judge a disk without a size where no storage is given', restore(), NOTHING],
   ['leaves a storage that is not listed to another check', restore({ given: { storage: 'gone' } }), NOTHING],
-])('the check restored-disks %s', (_name, changes, finds, ...given) =>
+])('the check disks-in-backup %s', (_name, changes, finds, ...given) =>
   expectFindings(disksInBackupCheck, changes, finds, unsized, ...given),
 );

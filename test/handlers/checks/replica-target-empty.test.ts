@@ -25,9 +25,9 @@ test.each<Row>([
   ['refuses although another job is removed', [remove, add], refused('conflict', 'already has'), left(103)],
   ['does not look on a storage whose disk is left out', add, NOTHING, storage('tank'), left(103, 'tank'), disks(103, { rootfs: ROOT_DISK, mp0: 'tank:subvol-103-disk-1,replicate=0' })],
   ['does not take an unread storage for an empty one', add, refused('unavailable', 'timeout'), unanswered('contents')],
-])('the check old-disks %s', (_name, ...row) => expectFindings(replicaTargetEmptyCheck, ...row));
+])('the check replica-target-empty %s', (_name, ...row) => expectFindings(replicaTargetEmptyCheck, ...row));
 
-test('the check old-disks goes by the storages of a guest that is yet to be made', () =>
+test('the check replica-target-empty goes by the storages of a guest that is yet to be made', () =>
   expectFindings(
     replicaTargetEmptyCheck,
     [create({ vmid: 151 }), create({ given: { rootfs: 'tank:8' } }), addFor150],
@@ -36,7 +36,7 @@ test('the check old-disks goes by the storages of a guest that is yet to be made
     left(150, 'tank'),
   ));
 
-test('the check old-disks leaves a guest on a node that is off to another check', () =>
+test('the check replica-target-empty leaves a guest on a node that is off to another check', () =>
   expectFindings(
     replicaTargetEmptyCheck,
     replication({ how: 'add', job: '103-1', target: 'ovh2' }),

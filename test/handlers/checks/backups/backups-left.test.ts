@@ -43,7 +43,7 @@ test.each<Row>([
   ['an overwrite from an unproven backup', overwritesFrom(1), [risk('damaged-backup', null, 'may be damaged')], history({}, UNPROVEN, FAILED)],
   ['an overwrite from a backup that is older than two disks', overwritesFrom(2), [lacks(/hold mp0 \/srv, mp1 \/db\.$/)], archives({}, holding({ ...ROOT, ...SRV }), holding(ROOT))],
   ['an overwrite from a backup that is older than one disk', overwritesFrom(1), [lacks(/hold mp1 \/db\.$/)], archives({}, holding({ ...ROOT, ...SRV }), holding(ROOT))],
-  ['an overwrite where restored-disks names one of two lost disks', overwritesFrom(1), [lacks(/hold mp1 \/db\.$/)], archives({}, beforeRebuild)],
+  ['an overwrite where disks-in-backup names one of two lost disks', overwritesFrom(1), [lacks(/hold mp1 \/db\.$/)], archives({}, beforeRebuild)],
 
   ['deleting a backup between two others', deletes(1), NOTHING],
   ['deleting the newest that is usable', deletes(1), [risk('newest-backup', null)], history(FAILED, {}, {}, {})],

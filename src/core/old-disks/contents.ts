@@ -1,0 +1,57 @@
+import { z } from 'zod';
+import type { ArchivedGuest, Backup } from '../backups/backups.ts';
+import { backupShortfalls } from '../backups/shortfalls.ts';
+import type { Volume } from '../cluster/guests.ts';
+import { recordStep } from '../operations/record.ts';
+import type { PlannedStep } from '../plans/plan.ts';
+import { guestLabel } from '../pve/guest-label.ts';
+import { isCdOrCloudInit } from '../pve/volumes.ts';
+import { type KeptRecords, parseRecord } from '../store/kept-records.ts';
+import { type SetAside, setAsideKey } from '../store/set-aside.ts';
+
+/** What the disks of a config that was set aside hold. The key is that of its record, which takes no further fields. */
+export const KEPT_CONTENTS_RECORDS = 'kept-contents';
+
+const keptContentsSchema = z.object({
+  /** The guest went on from its state of this time, in epoch seconds. What came later is only on the kept disks. */
+  since: z.number().optional(),
+  /** The volids of the kept disks that no backup holds. */
+  unsaved: z.array(z.string()).readonly(),
+  /** What the restored guest lacks, such as `mp0 /srv`. It goes once the guest has run all the same. */
+  lacks: z.array(z.string()).readonly().optional(),
+  /** It started at boot until it was restored with that lack. */
+  hadOnboot: z.boolean().optional(),
+});
+export type KeptContents = z.infer<typeof keptContentsSchema>;
+
+/** Lists them by {@link setAsideKey}. A record may have none. */
+export async function readKeptContents(kept: Pick<KeptRecords, 'entries'>): Promise<ReadonlyMap<string, KeptContents>> {
+  const entries = await kept.entries(KEPT_CONTENTS_RECORDS);
+  return new Map(entries.map((entry) => [entry.key, parseRecord(KEPT_CONTENTS_RECORDS, keptContentsSchema, entry)]));
+}
+
+const holdsData = ({ storage, volid }: Volume): boolean => storage !== undefined && !isCdOrCloudInit(volid);
+
+/** `volumes` are those of the kept config. A backup that is damaged, incomplete or another guest's holds none of them. */
+export function contentsBesideBackup(
+  volumes: readonly Volume[],
+  backup: Backup,
+  archived: ArchivedGuest,
+): KeptContents {
+  const unsaved = volumes.filter(holdsData).filter((disk) => backupShortfalls(backup, [disk], archived).length > 0);
+  return { since: backup.at, unsaved: unsaved.map(({ volid }) => volid) };
+}
+
+/** Without a backup to compare with, the config tells which disks backups leave out. */
+export function contentsByConfig(volumes: readonly Volume[], since: number | undefined): KeptContents {
+  const unsaved = volumes.filter(holdsData).filter(({ notBackedUp }) => notBackedUp);
+  return { ...(since !== undefined && { since }), unsaved: unsaved.map(({ volid }) => volid) };
+}
+
+/** It needs no undo, since it is read only through the record of the config. */
+export function keptContentsStep(aside: SetAside, contents: KeptContents): PlannedStep {
+  const write = { shelf: KEPT_CONTENTS_RECORDS, key: setAsideKey(aside), value: contents };
+  const says = `Recording what only the old disks of ${guestLabel(aside)} hold`;
+  const { undo: _, ...step } = recordStep(write, null, { name: 'contents', says });
+  return step;
+}

@@ -1,0 +1,77 @@
+import type { SetAside } from '../store/set-aside.ts';
+import type { KeptContents } from './contents.ts';
+
+/** This judge says what a disk holds that no guest uses. Every card that names or deletes such a disk asks it. */
+
+/** A config that was set aside names the disk. */
+export interface KeptDiskEvidence {
+  readonly volid: string;
+  readonly aside: Pick<SetAside, 'vmid' | 'name' | 'until' | 'isNumberHeld'>;
+  /** It is undefined if neither a record nor the kept config tells. */
+  readonly contents: KeptContents | undefined;
+  /** Where the rest of its data is: in the guest, in backups of a guest that is gone, or nowhere. */
+  readonly otherCopy: 'guest' | 'backup' | 'none' | 'unknown';
+}
+
+/** No guest has the number in the disk's name, and no config names it. */
+export interface GuestlessDiskEvidence {
+  readonly volid: string;
+  readonly vmid: number;
+  /** A task or a request shows that. A free number does not: a new installation frees all of them. */
+  readonly wasDestroyed: boolean;
+  /** The time of the newest backup under that number, in epoch seconds. */
+  readonly lastBackup: number | 'none' | 'unknown';
+}
+
+export type OldDiskData =
+  /** No backup holds this disk. */
+  | { readonly kind: 'only-copy' }
+  /** Only what was written after `since` is nowhere else. That time may be unknown. */
+  | { readonly kind: 'last-hours'; readonly since: number | undefined }
+  /** Its guest has vanished, and may have written to it after its last backup. */
+  | { readonly kind: 'maybe-newer'; readonly since: number }
+  /** Somebody has destroyed its guest. */
+  | { readonly kind: 'leftover' }
+  /** It may be the only copy. */
+  | { readonly kind: 'unknown' };
+
+export interface OldDisk {
+  readonly volid: string;
+  /** Whose it was. */
+  readonly vmid: number;
+  readonly name?: string;
+  /** The guest ran on it until then, in epoch seconds. */
+  readonly until?: number;
+  readonly holds: OldDiskData;
+}
+
+export function judgeOldDisk(evidence: KeptDiskEvidence | GuestlessDiskEvidence): OldDisk {
+  const { volid } = evidence;
+  if (!('aside' in evidence)) return { volid, vmid: evidence.vmid, holds: dataOfGuestlessDisk(evidence) };
+  const { vmid, name, until } = evidence.aside;
+  return { volid, vmid, name, until, holds: dataOfKeptDisk(evidence) };
+}
+
+function dataOfKeptDisk({ volid, aside, contents, otherCopy }: KeptDiskEvidence): OldDiskData {
+  if (contents?.unsaved.includes(volid)) return { kind: 'only-copy' };
+  if (otherCopy === 'none') return { kind: 'only-copy' };
+  if (otherCopy === 'unknown') return { kind: 'unknown' };
+  // No restore has shown yet that the backup can be read.
+  if (aside.isNumberHeld) return { kind: 'unknown' };
+  if (!contents) return { kind: 'unknown' };
+  return { kind: 'last-hours', since: contents.since };
+}
+
+function dataOfGuestlessDisk({ wasDestroyed, lastBackup }: GuestlessDiskEvidence): OldDiskData {
+  if (wasDestroyed) return { kind: 'leftover' };
+  if (lastBackup === 'none') return { kind: 'only-copy' };
+  if (lastBackup === 'unknown') return { kind: 'unknown' };
+  return { kind: 'maybe-newer', since: lastBackup };
+}
+
+/**
+ * Whether a card may have a line or a button that deletes these disks of one config. The way back to an only copy needs
+ * the other disks too, so they stay with it.
+ */
+export const mayOfferDeletion = (disks: readonly OldDisk[]): boolean =>
+  disks.every(({ holds }) => holds.kind === 'last-hours' || holds.kind === 'leftover');

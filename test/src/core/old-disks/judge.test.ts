@@ -1,0 +1,43 @@
+import { expect, test } from 'vitest';
+import {
+  type GuestlessDiskEvidence,
+  judgeOldDisk,
+  type KeptDiskEvidence,
+  mayOfferDeletion,
+  type OldDiskData,
+} from '../../../../src/core/old-disks/judge.ts';
+
+const volid = 'tank:subvol-103-disk-1';
+const aside = { vmid: 103, name: 'db', until: 900, isNumberHeld: false };
+const kept: KeptDiskEvidence = { volid, aside, contents: { since: 400, unsaved: [] }, otherCopy: 'guest' };
+const guestless: GuestlessDiskEvidence = { volid, vmid: 103, wasDestroyed: false, lastBackup: 400 };
+const HOURS = { kind: 'last-hours', since: 400 } as const;
+const ONLY = { kind: 'only-copy' } as const;
+const UNKNOWN = { kind: 'unknown' } as const;
+
+test.each<[string, KeptDiskEvidence | GuestlessDiskEvidence, OldDiskData, boolean]>([
+  ['a kept disk that the backup holds', kept, HOURS, true],
+  ['one beside a disk without a backup', { ...kept, contents: { since: 400, unsaved: ['x:y'] } }, HOURS, true],
+  ['one that the backup leaves out', { ...kept, contents: { since: 400, unsaved: [volid] } }, ONLY, false],
+  ['one whose backup has no known time', { ...kept, contents: { unsaved: [] } }, { ...HOURS, since: undefined }, true],
+  ['one of which nothing is recorded', { ...kept, contents: undefined }, UNKNOWN, false],
+  ['one whose restore has not ended', { ...kept, aside: { ...aside, isNumberHeld: true } }, UNKNOWN, false],
+  ['one of a destroyed guest with backups', { ...kept, otherCopy: 'backup' }, HOURS, true],
+  ['one of a destroyed guest without backups', { ...kept, otherCopy: 'none' }, ONLY, false],
+  ['one of a destroyed guest whose backups are unread', { ...kept, otherCopy: 'unknown' }, UNKNOWN, false],
+  ['a disk of a guest that was destroyed', { ...guestless, wasDestroyed: true }, { kind: 'leftover' }, true],
+  ['a disk whose number is merely free', guestless, { kind: 'maybe-newer', since: 400 }, false],
+  ['such a disk without any backup', { ...guestless, lastBackup: 'none' }, ONLY, false],
+  ['such a disk while backups are unread', { ...guestless, lastBackup: 'unknown' }, UNKNOWN, false],
+])('%s is judged by what else has its data', (_, evidence, holds, isOffered) => {
+  const disk = judgeOldDisk(evidence);
+  expect([disk.holds, mayOfferDeletion([disk])]).toEqual([holds, isOffered]);
+});
+
+test('a kept disk says whose it was, and from when', () => {
+  expect(judgeOldDisk(kept)).toMatchObject({ volid, vmid: 103, name: 'db', until: 900 });
+});
+
+test('the other disks of a config stay with its only copy', () => {
+  expect(mayOfferDeletion([judgeOldDisk(kept), judgeOldDisk({ ...kept, otherCopy: 'none' })])).toBe(false);
+});
