@@ -55,6 +55,7 @@ export class BackupControls {
       ...contents,
       ...traits,
     };
+    if (storage.place?.['encryption-key']) backup.keyFingerprint ??= storage.place['encryption-key'];
     if (!storage.shared) backup.node = guest.node;
     world.volumes.push(backup);
     this.#disks.backUp(guest, backup);
@@ -70,9 +71,7 @@ export class BackupControls {
 
   /** The guest's backups on every storage, oldest first. */
   of(vmid: number): SimulatedVolume[] {
-    return this.#world.volumes
-      .filter((volume) => volume.content === 'backup' && volume.vmid === vmid)
-      .sort((a, b) => a.ctime - b.ctime);
+    return this.#world.backups.filter((volume) => volume.vmid === vmid).sort((a, b) => a.ctime - b.ctime);
   }
 
   finish(volid: string): void {
@@ -87,7 +86,7 @@ export class BackupControls {
   }
 
   canRestore(volid: string): boolean {
-    return this.#world.volumes.some(
+    return this.#world.backups.some(
       (volume) => volume.volid === volid && !openingError(volume) && !readingError(volume),
     );
   }
@@ -109,7 +108,7 @@ export class BackupControls {
   }
 
   #backup(volid: string): SimulatedVolume {
-    const backup = this.#world.volumes.find((volume) => volume.volid === volid);
+    const backup = this.#world.backups.find((volume) => volume.volid === volid);
     if (!backup) throw new Error(`this world has no backup ${volid}`);
     return backup;
   }

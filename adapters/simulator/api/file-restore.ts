@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { zstdCompressSync } from 'node:zlib';
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import { isFileDamaged, openingError, readingError } from '../cluster/backups.ts';
+import { originOfBackup } from '../cluster/shared-backups.ts';
 import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
 import { hostPath, joinRelative, listFolderNames, lookUpPath, lstatOf } from '../disks/tree.ts';
 import {
@@ -39,7 +40,7 @@ function requireReadableBackup(call: RouteCall, id = call.params.storage ?? ''):
   const isFileRestore = call.params.storage !== undefined;
   if (isFileRestore && storage.type !== 'pbs')
     throw badParameters({ storage: 'Only PBS storages supported for file-restore.' });
-  const backup = call.world.volumes.find((each) => each.volid === volid && each.content === 'backup');
+  const backup = call.world.backups.find((each) => each.volid === volid);
   if (!backup && storage.type !== 'pbs') throw serverError(`volume '${volid}' does not exist`);
   if (!backup)
     throw serverError(`proxmox-file-restore failed: Error: no such snapshot '${volid.slice(id.length + 1)}'\n`);
@@ -138,7 +139,7 @@ export function archivedConfigText({ state }: RouteCall, backup: SimulatedVolume
   const error = openingError(backup);
   if (error) throw serverError(error);
   const { config, vmid = 0 } = backup;
-  const guest = state.guests.get(vmid);
+  const guest = (originOfBackup(backup)?.world.state ?? state).guests.get(vmid);
   return config ?? (guest ? configFileText(guest) : '');
 }
 

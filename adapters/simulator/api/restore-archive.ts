@@ -35,7 +35,7 @@ export function requireRestoredBridges(call: RouteCall, archived: Record<string,
 
 /** For a VM, Proxmox looks for the archive before there is a task. For a container it looks inside the task. */
 export function findArchive({ world }: RouteCall, archive: string, nodeName: string): SimulatedVolume {
-  const backup = world.volumes.find(({ volid, node }) => volid === archive && (node ?? nodeName) === nodeName);
+  const backup = world.volumesOn(nodeName, archive.split(':')[0] ?? '').find(({ volid }) => volid === archive);
   if (!backup) throw serverError(`volume '${archive}' does not exist`);
   return backup;
 }

@@ -169,7 +169,7 @@ function deleteBackup(call: RouteCall): string {
     const volume = world.volumesOn(here.name, storage.id).find((each) => each.volid === volid);
     if (volume?.protected)
       throw new Error(`cannot remove protected volume '${volid.slice(storage.id.length + 1)}' on '${storage.id}'`);
-    world.dropVolume(volid, here.name);
+    world.removeBackup(volid, here.name);
     run.log(`Removed volume '${volid}'`);
   });
 }

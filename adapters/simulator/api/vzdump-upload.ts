@@ -22,6 +22,7 @@ export async function uploadToBackupServer(
     return new Error(`command '/usr/bin/proxmox-backup-client backup ...' failed: exit code 255`);
   };
   if (storage.writeError) throw clientError(storage.writeError);
+  world.requireGroupOwner(backup.volid);
   const fragment: SimulatedVolume = { ...backup, used: 0, unfinished: true, isUploading: true };
   world.volumes.push(fragment);
   const dropFragment = () => {

@@ -1,4 +1,5 @@
 import { GIB } from '../../../src/core/basics/byte-units.ts';
+import { backupAsSeenOn } from '../cluster/shared-backups.ts';
 import type { SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
 
@@ -20,6 +21,7 @@ interface Client {
 }
 
 const namespaceOf = ({ storage }: Client): string => storage.place?.['namespace'] ?? '';
+const userOf = ({ storage }: Client): string => storage.place?.['username'] ?? 'pve@pbs';
 const volumesOf = ({ world, storage }: Client) => world.volumes.filter((volume) => volume.storage === storage.id);
 
 /** A datastore holds what clusters put on the storages that point to it, and those storages share its troubles. */
@@ -37,6 +39,8 @@ export class SimulatedDatastore {
   mountStatus: 'nonremovable' | 'mounted' | 'notmounted' = 'nonremovable';
   /** Backup Server 4.2 sends this as `backend-type`. */
   backend: 's3' | undefined;
+  /** These users have Datastore.Read. Any other sees only the groups that it owns. */
+  readonly readers = new Set<string>();
   #usedShare = 1 / 3;
   #maintenance: { readonly mode: 'offline' | 'read-only'; readonly message: string } | undefined;
   #isDiskMissing = false;
@@ -50,14 +54,25 @@ export class SimulatedDatastore {
     return `/mnt/datastore/${this.name}`;
   }
 
-  /** From now on the cluster also sees the backups of the others that use its namespace. */
+  /** From now on the storage also has the backups of the others that use its namespace. */
   serve(client: Client): void {
     this.#clients.push(client);
     client.world.foreignVolumes.set(client.storage.id, () =>
-      this.#clients
-        .filter((other) => other.world !== client.world && namespaceOf(other) === namespaceOf(client))
-        .flatMap(volumesOf),
+      this.#othersBeside(client)
+        .filter((other) => userOf(other) === userOf(client) || this.readers.has(userOf(client)))
+        .flatMap((other) => volumesOf(other).map((volume) => ({ world: other.world, volume })))
+        .map((origin) => backupAsSeenOn(client.storage, origin)),
     );
+    client.world.otherGroupOwners.set(client.storage.id, (group) =>
+      this.#othersBeside(client)
+        .filter((other) => volumesOf(other).some(({ volid }) => volid.includes(`:backup/${group}/`)))
+        .map(userOf)
+        .find((owner) => owner !== userOf(client)),
+    );
+  }
+
+  #othersBeside(client: Client): Client[] {
+    return this.#clients.filter((other) => other !== client && namespaceOf(other) === namespaceOf(client));
   }
 
   get namespaces(): string[] {

@@ -6,6 +6,7 @@ import { Harms } from './harms.ts';
 import { countQuorumVotes, nodesVisibleFrom, type Qdevice, type Votes } from './quorum.ts';
 import { ReadOnlyDisks } from './read-only-disks.ts';
 import { UnfinishedReceives } from './receives.ts';
+import { originOfBackup } from './shared-backups.ts';
 import type { ClusterState, NodeState, SimulatedGuest, SimulatedStorage, SimulatedVolume } from './state.ts';
 import { reservedBytes } from './thick-lvm.ts';
 import { ThinPools } from './thin-pools.ts';
@@ -30,6 +31,8 @@ export class World {
   readonly volumes: SimulatedVolume[];
   /** For each storage that other clusters write to as well, this gives the volumes that they have put there. */
   readonly foreignVolumes = new Map<string, () => readonly SimulatedVolume[]>();
+  /** For the same storages, this gives the owner of a group such as `ct/101`, if that is not the storage's user. */
+  readonly otherGroupOwners = new Map<string, (group: string) => string | undefined>();
   readonly reports: GuestReports;
   readonly harms = new Harms();
   readonly workers: DaemonWorkers = new DaemonWorkers(this);
@@ -228,6 +231,29 @@ export class World {
 
   volumeOn(node: string, volid: string): SimulatedVolume | undefined {
     return this.volumes.find((volume) => volume.volid === volid && (volume.node ?? node) === node);
+  }
+
+  /** The backups on all storages, with those that other clusters have put there. */
+  get backups(): SimulatedVolume[] {
+    const foreign = [...this.foreignVolumes.values()].flatMap((list) => list());
+    return [...this.volumes, ...foreign].filter(({ content }) => content === 'backup');
+  }
+
+  /** A Backup Server lets only the owner of a group add to it or remove from it. */
+  requireGroupOwner(volid: string): void {
+    const [, id = '', group = ''] = /^(.*?):backup\/(\w+\/\d+)\//.exec(volid) ?? [];
+    const owner = this.otherGroupOwners.get(id)?.(group);
+    const user = this.state.storages.get(id)?.place?.['username'];
+    if (owner) throw new Error(`backup owner check failed (${user} != ${owner})`);
+  }
+
+  /** Also removes one that another cluster has made. */
+  removeBackup(volid: string, node?: string): void {
+    this.requireGroupOwner(volid);
+    const foreign = this.foreignVolumes.get(volid.split(':')[0] ?? '')?.() ?? [];
+    const origin = foreign.filter((backup) => backup.volid === volid).map(originOfBackup)[0];
+    if (origin) origin.world.dropVolume(origin.volume.volid);
+    else this.dropVolume(volid, node);
   }
 
   volumesOn(node: string, storage: string): SimulatedVolume[] {

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DAY } from '../../../src/core/basics/time-units.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
+import { originOfBackup } from '../cluster/shared-backups.ts';
 import type { SimulatedGuest, SimulatedReplicationJob, SimulatedVolume } from '../cluster/state.ts';
 import { configuredGuestName, type World } from '../cluster/world.ts';
 import { lastSeedChangeAt, type SeedFacts, type SeedPerson, writeDataSeed, writeSeed } from './seed.ts';
@@ -136,6 +137,8 @@ export class SimulatedDisk {
   }
 }
 
+const disksByWorld = new WeakMap<object, SimulatedDisks>();
+
 /** The files of every volume of a world, in one temporary folder that is made when first needed. */
 export class SimulatedDisks {
   readonly #world: World;
@@ -159,6 +162,7 @@ export class SimulatedDisks {
   /** `people` lists the accounts that were made by hand in a container before the simulation started. */
   constructor(world: World, people: (guest: SimulatedGuest) => readonly SeedPerson[] = () => []) {
     this.#world = world;
+    disksByWorld.set(world, this);
     this.#began = nowInSeconds(world.clock);
     this.#people = people;
     this.#initialVolumes = new Set(world.volumes);
@@ -359,8 +363,19 @@ export class SimulatedDisks {
       const disk = this.#diskOf(volume, guest.node);
       if (key === 'rootfs') disk.fill(this.archived(backup));
       else if (!/(^|,)backup=1/.test(String(guest.config[key]))) disk.fill(this.newFolder());
-      else disk.fill(this.#backedUpMounts.get(backup)?.get(key) ?? this.#seedOfBackup(backup, false));
+      else disk.fill(this.#archivedMount(backup, key));
     }
+  }
+
+  #archivedMount(seen: SimulatedVolume, key: string): string {
+    const { disks, backup } = this.#holderOf(seen);
+    return disks.#backedUpMounts.get(backup)?.get(key) ?? disks.#seedOfBackup(backup, false);
+  }
+
+  /** The files of a backup stay with the cluster that has made it. */
+  #holderOf(backup: SimulatedVolume): { disks: SimulatedDisks; backup: SimulatedVolume } {
+    const origin = originOfBackup(backup);
+    return origin ? { disks: disksByWorld.get(origin.world) ?? this, backup: origin.volume } : { disks: this, backup };
   }
 
   /** The root disk of a guest, and the mount points of a container. */
@@ -378,11 +393,12 @@ export class SimulatedDisks {
   }
 
   /** The files in a container's backup: those that it kept, or else the seed of its time. */
-  archived(backup: SimulatedVolume): string {
-    let folder = this.#backedUpFolders.get(backup) ?? this.#archives.get(backup);
+  archived(seen: SimulatedVolume): string {
+    const { disks, backup } = this.#holderOf(seen);
+    let folder = disks.#backedUpFolders.get(backup) ?? disks.#archives.get(backup);
     if (folder === undefined) {
-      folder = this.#seedOfBackup(backup, true);
-      this.#archives.set(backup, folder);
+      folder = disks.#seedOfBackup(backup, true);
+      disks.#archives.set(backup, folder);
     }
     return folder;
   }

@@ -65,7 +65,7 @@ function fillSomeDisks(world: World): void {
 }
 
 interface FleetParts {
-  readonly simulators: ReadonlyMap<FleetClusterName, Simulator>;
+  readonly simulators: ReadonlyMap<string, Simulator>;
   readonly backupServer: SimulatedBackupServer;
   readonly clock: SimulatorClock;
   readonly isTidy: boolean;
@@ -78,7 +78,7 @@ export class Fleet {
   /** While true, a bond of `z5b` loses a leg for 8 minutes in 4 hours, and the line to `s6` is down for 4 in 3. */
   doLinksDrop = false;
   readonly #parts: FleetParts;
-  readonly #cutOff = new Set<FleetClusterName>();
+  readonly #cutOff = new Set<string>();
 
   constructor(parts: FleetParts) {
     this.#parts = parts;
@@ -86,11 +86,11 @@ export class Fleet {
     this.backupServer = parts.backupServer;
   }
 
-  get names(): readonly FleetClusterName[] {
+  get names(): readonly string[] {
     return [...this.simulators.keys()];
   }
 
-  cluster(name: FleetClusterName): Simulator {
+  cluster(name: string): Simulator {
     const simulator = this.simulators.get(name);
     if (!simulator) throw new Error(`cluster ${name} does not run`);
     return simulator;
@@ -106,7 +106,7 @@ export class Fleet {
     }
   }
 
-  isCutOff(name: FleetClusterName): boolean {
+  isCutOff(name: string): boolean {
     return this.#cutOff.has(name);
   }
 

@@ -59,7 +59,7 @@ export interface FleetWorldOptions {
   readonly oneNamespace?: boolean;
 }
 
-export const guestStorageOf = (name: FleetClusterName): string => (name === 'ceph' ? 'nvme' : 'local-zfs');
+export const guestStorageOf = (name: string): string => (name === 'ceph' ? 'nvme' : 'local-zfs');
 
 export function fleetWorld(name: FleetClusterName, options: FleetWorldOptions): WorldSpec {
   const nodes = nodesOf(name, options);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { PBS_TOKEN_LINES } from '../../../adapters/proxmox/pbs.ts';
 import { type Fleet, type FleetOptions, startFleet } from '../../../adapters/simulator/fleet/index.ts';
-import { type FleetClusterName, guestStorageOf } from '../../../adapters/simulator/fleet/worlds.ts';
+import { guestStorageOf } from '../../../adapters/simulator/fleet/worlds.ts';
 import { ManualClock } from '../../../adapters/simulator/index.ts';
 import { createSlack } from '../../../adapters/slack/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
@@ -32,11 +32,13 @@ import { assembleTestBot } from './test-bot.ts';
 
 const ON_CALL = 'S000ONCALL';
 
-export interface FleetWorldOptions extends Partial<Omit<FleetOptions, 'clock'>> {
+export type FleetWorldOptions = Partial<Omit<FleetOptions, 'clock'>> & SiteWorldOptions;
+
+export interface SiteWorldOptions {
   /** When the bot is started for the first time, such as `2027-01-12T09:00`. */
   readonly at: string;
   /** Merged into the settings of that cluster. */
-  readonly cluster?: (name: FleetClusterName) => Record<string, unknown>;
+  readonly cluster?: (name: string) => Record<string, unknown>;
   /** Merged into the config, top level. */
   readonly config?: Record<string, unknown>;
   /** These schedules instead of the bot's own. */
@@ -69,21 +71,28 @@ interface Page {
 
 export type FleetWorld = Awaited<ReturnType<typeof openFleetWorld>>;
 
-export async function openFleetWorld(options: FleetWorldOptions) {
+export function openFleetWorld(options: FleetWorldOptions) {
+  const start = (clock: ManualClock) =>
+    startFleet({
+      pbsTokenLines: PBS_TOKEN_LINES,
+      pve: '9.2',
+      speed: 1,
+      taskMs: 20_000,
+      nights: 3,
+      snapshots: 3,
+      ssh: { programSha256: nodeProgramSha256() },
+      ...options,
+      clock,
+    });
+  return openWorldOnFleet(start, options);
+}
+
+/** The same for any clusters. */
+export async function openWorldOnFleet(start: (clock: ManualClock) => Promise<Fleet>, options: SiteWorldOptions) {
   // The clusters begin earlier, so that every guest has been replicated.
   const headStartMs = toMs(16 * MINUTE);
   const hand = new ManualClock(Date.parse(`${options.at}:07Z`) - headStartMs);
-  const fleet = await startFleet({
-    pbsTokenLines: PBS_TOKEN_LINES,
-    pve: '9.2',
-    speed: 1,
-    taskMs: 20_000,
-    nights: 3,
-    snapshots: 3,
-    ssh: { programSha256: nodeProgramSha256() },
-    ...options,
-    clock: hand,
-  });
+  const fleet = await start(hand);
   const clock = new SteppedClock(() => hand.now());
   const slack = await startSlack();
   slack.clock.freeze();
@@ -197,6 +206,8 @@ export async function openFleetWorld(options: FleetWorldOptions) {
     startBot,
     stopBot,
     passes,
+    /** Lets so many milliseconds pass without a look of the bot. */
+    clustersLive,
     /** Lets time pass until it is next `07:30`. */
     until(time: string, step?: number): Promise<void> {
       const ms = (Date.parse(`1970-01-01T${time}:07Z`) - (hand.now() % toMs(DAY)) + toMs(DAY)) % toMs(DAY);
@@ -226,7 +237,7 @@ export async function openFleetWorld(options: FleetWorldOptions) {
   };
 }
 
-function configOf(fleet: Fleet, folder: string, pagerPort: number, options: FleetWorldOptions): Config {
+function configOf(fleet: Fleet, folder: string, pagerPort: number, options: SiteWorldOptions): Config {
   const { url, token, fingerprint } = fleet.backupServer;
   const clusters = [...fleet.simulators].map(([name, simulator]) => [
     name,

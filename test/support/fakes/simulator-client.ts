@@ -37,9 +37,15 @@ export async function until<T>(look: () => T | undefined | false | Promise<T | u
 
 export async function startClient(options: Partial<SimulatorOptions> = {}): Promise<Client> {
   const simulator = await startSimulator({ pve: '9.2', taskMs: 8, speed: 0, ...options });
+  return clientOf(simulator);
+}
+
+/** `hangUp` ends only the client's connections, and `close` the simulator too. */
+export function clientOf(simulator: Simulator): Client & { hangUp(): Promise<void> } {
   const agent = new Agent({ connect: { rejectUnauthorized: false } });
   return {
     simulator,
+    hangUp: () => agent.close(),
     async call(method, path, params, how = {}) {
       const form =
         params &&

@@ -31,7 +31,7 @@ export class SecondCopy {
     this.#world = world;
     this.#sync = SYNCS[scenario.seed % SYNCS.length]!;
     const datastore = new SimulatedDatastore('second');
-    const holder = { volumes: this.#volumes, foreignVolumes: new Map() };
+    const holder = { volumes: this.#volumes, foreignVolumes: new Map(), otherGroupOwners: new Map() };
     const storage = { ...simulator.world.state.storages.get(STORAGES.server)! };
     datastore.serve({ world: holder as unknown as typeof simulator.world, storage });
     server.datastores.push(datastore);

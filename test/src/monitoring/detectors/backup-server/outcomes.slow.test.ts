@@ -86,7 +86,10 @@ test('a sync that fails because its datastore is not mounted says so', async () 
 test('a verification that finds no group is posted only if its datastore had backups', async () => {
   const { poll, run, jobs, server, late } = await withJob('verify');
   const volumes: object[] = [];
-  const client = { world: { volumes, foreignVolumes: new Map() }, storage: { id: 'pbs', place: { namespace: 'a' } } };
+  const client = {
+    world: { volumes, foreignVolumes: new Map(), otherGroupOwners: new Map() },
+    storage: { id: 'pbs', place: { namespace: 'a' } },
+  };
   server.datastore().serve(client as never);
   jobs.add({ kind: 'verify', id: 'j', schedule: 'daily', maxDepth: 0 });
   run();
