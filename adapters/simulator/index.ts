@@ -37,6 +37,7 @@ import { EffectLog, Faults } from './cluster/faults.ts';
 import { AccessControl } from './cluster/privileges.ts';
 import { SimulatedTasks } from './cluster/tasks.ts';
 import type { SimulatedPveVersion, SimulatorClock, WorldSpec } from './cluster/types.ts';
+import { DEFAULT_PVE } from './cluster/versions.ts';
 import { SimulatedDisks } from './disks/index.ts';
 import { Simulation } from './simulation.ts';
 import { Simulator } from './simulator.ts';
@@ -64,7 +65,7 @@ export type {
 } from './cluster/faults.ts';
 export { SITE_WORLDS, type SimulatedSiteName } from './cluster/site-worlds.ts';
 export type { SimulatedPveVersion, SimulatorClock, WorldSpec } from './cluster/types.ts';
-export { runsPve93 } from './cluster/versions.ts';
+export { DEFAULT_PVE, runsPve93 } from './cluster/versions.ts';
 export type { SimulatedGithub } from './github.ts';
 export type { ProgramConfig, ProgramLogLine, ScriptResult } from './node-program/call.ts';
 export type { SimulatedNodeProgram } from './node-program/index.ts';
@@ -73,7 +74,8 @@ export type { SimulatedSshOptions } from './ssh-nodes.ts';
 export type { SeenSshCall, SshAddress } from './ssh-server.ts';
 
 export interface SimulatorOptions {
-  pve: SimulatedPveVersion;
+  /** Default: {@link DEFAULT_PVE}, or 9.2 with `asRecorded`. */
+  pve?: SimulatedPveVersion;
   /** Plays 9.2 as it was recorded in August 2026. By default it has the newest known rules, as 9.3 always does. */
   asRecorded?: boolean;
   /** Port of the first node's listener; 0 takes any. The other nodes always take any. */
@@ -141,10 +143,11 @@ export const simulatorRoutes = (certificates?: ClusterCertificates): ApiRoute[] 
 ];
 
 /** Starts the world and one HTTPS listener per node. */
-export async function startSimulator(options: SimulatorOptions): Promise<Simulator> {
+export async function startSimulator(options: SimulatorOptions = {}): Promise<Simulator> {
+  const pve = options.pve ?? (options.asRecorded ? '9.2' : DEFAULT_PVE);
   const clock = options.clock ?? realClock;
   const host = options.host ?? '127.0.0.1';
-  const world = buildWorld(options.world ?? demoWorld(options.pve), options.pve, clock);
+  const world = buildWorld(options.world ?? demoWorld(pve), pve, clock);
   world.asRecorded = options.asRecorded ?? false;
   const faults = new Faults();
   const effects = new EffectLog();

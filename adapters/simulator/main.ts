@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util';
 import { startControlServer } from './control.ts';
 import {
+  DEFAULT_PVE,
   SITE_WORLDS,
   type SimulatedPveVersion,
   type SimulatedSiteName,
@@ -27,7 +28,7 @@ function readOptions() {
   const { values } = parseArgs({
     options: {
       site: { type: 'string', default: 'demo' },
-      pve: { type: 'string', default: '9.2' },
+      pve: { type: 'string', default: DEFAULT_PVE },
       port: { type: 'string', default: '0' },
       host: { type: 'string', default: '127.0.0.1' },
       'own-addresses': { type: 'boolean', default: false },

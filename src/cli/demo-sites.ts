@@ -37,7 +37,7 @@ export interface DemoSite {
   /** What the site adds to the config, and to its cluster there. */
   readonly settings?: object;
   readonly cluster: { readonly house: object; readonly [setting: string]: unknown };
-  simulate(pve: SimulatorOptions['pve']): Partial<SimulatorOptions> & { readonly world: WorldSpec };
+  simulate(pve?: SimulatorOptions['pve']): Partial<SimulatorOptions> & { readonly world: WorldSpec };
   prepare(simulator: Simulator): void;
 }
 

@@ -2,7 +2,13 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { openPictures } from '../../adapters/pictures/index.ts';
 import { lastNightOf, pastBackupNights } from '../../adapters/simulator/cluster/demo-past.ts';
-import { DEMO_VM_SETTINGS, type Simulator, startSimulator, withVmImages } from '../../adapters/simulator/index.ts';
+import {
+  DEMO_VM_SETTINGS,
+  type SimulatedPveVersion,
+  type Simulator,
+  startSimulator,
+  withVmImages,
+} from '../../adapters/simulator/index.ts';
 import { openShells } from '../../adapters/simulator/shell/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { openStore } from '../../adapters/store/index.ts';
@@ -55,7 +61,7 @@ const { timeZone: zone } = Intl.DateTimeFormat().resolvedOptions();
 export interface DemoOptions {
   readonly site?: DemoSite;
   readonly port?: number;
-  readonly pve?: '8.4' | '9.2' | '9.3';
+  readonly pve?: SimulatedPveVersion;
   readonly taskMs?: number;
   /** How many times faster HA and replication are than on a real cluster. */
   readonly speed?: number;
@@ -124,9 +130,9 @@ export async function startDemo(options: DemoOptions = {}) {
 }
 
 export async function startDemoCluster(options: DemoOptions): Promise<Simulator> {
-  const simulated = (options.site ?? DEFAULT_SITE).simulate(options.pve ?? '9.2');
+  const simulated = (options.site ?? DEFAULT_SITE).simulate(options.pve);
   const simulator = await startSimulator({
-    pve: options.pve ?? '9.2',
+    pve: options.pve,
     ...simulated,
     // A visitor cannot grant the optional privileges, so the token has them.
     world: withVmImages(simulated.world, ['VM.Snapshot.Rollback'], ['Sys.Syslog']),

@@ -1,3 +1,5 @@
+import type { SimulatedPveVersion } from '../../adapters/simulator/cluster/types.ts';
+import { DEFAULT_PVE } from '../../adapters/simulator/cluster/versions.ts';
 import { fail } from '../core/failure.ts';
 import type { InitValues } from './init/flags.ts';
 
@@ -72,9 +74,9 @@ export function readPortOption(text: string | undefined, name: string): number |
   });
 }
 
-export function readPveOption(text: string | undefined): '8.4' | '9.2' | '9.3' {
-  if (text === undefined || text === '9.2') return '9.2';
-  if (text === '8.4' || text === '9.3') return text;
+export function readPveOption(text: string | undefined): SimulatedPveVersion {
+  if (text === undefined) return DEFAULT_PVE;
+  if (text === '8.4' || text === '9.2' || text === '9.3') return text;
   return fail('bad-input', {
     what: 'Nothing was done',
     why: `--pve ${text} is not a supported version of Proxmox VE`,

@@ -29,7 +29,7 @@ const NOTES = 'root password: MARKnotes\nCafé {run}, 100%';
 const VERA_CREATES = '@id("site.vera") permit (principal == Person::"vera", action == Action::"ct.create", resource);';
 
 async function openTwoCustomers(alerts: readonly object[]) {
-  const site = SITE_WORLDS['two-nodes']('9.2');
+  const site = SITE_WORLDS['two-nodes']();
   const guests = GUESTS.map(([vmid, name], n) => {
     const guest = site.guests![n]!;
     return { ...guest, vmid, name, pool: name.slice(0, 4), config: { ...guest.config, description: NOTES } };

@@ -27,7 +27,7 @@ beforeAll(async () => {
   discord = await startDiscord();
   // A loaded machine must not run into Discord's three seconds.
   discord.clock.freeze();
-  simulator = await startSimulator({ pve: '9.2', taskMs: 20, speed: 0 });
+  simulator = await startSimulator({ taskMs: 20, speed: 0 });
   const person = (name: string, ...roles: string[]) => ({ discord: discord.user(name).id, roles });
   const config = configSchema.parse({
     clusters: {

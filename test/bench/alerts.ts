@@ -40,9 +40,9 @@ export async function benchAlerts(): Promise<readonly Alarm[]> {
   const slack = await startSlack();
   slack.world.enforceTiers = true;
   const [storm, calm, ...plugs] = await Promise.all([
-    startSimulator({ pve: '9.2', taskMs: 5, speed: 0, world: crowded() }),
-    startSimulator({ pve: '9.2', speed: 0, world: wide() }),
-    ...Array.from({ length: PLUGS }, () => startSimulator({ pve: '9.2', speed: 1 })),
+    startSimulator({ taskMs: 5, speed: 0, world: crowded() }),
+    startSimulator({ speed: 0, world: wide() }),
+    ...Array.from({ length: PLUGS }, () => startSimulator({ speed: 1 })),
   ]);
   const clusters = new Map([
     ['storm', storm!],
@@ -209,7 +209,7 @@ async function failing(slack: FakeSlack, simulator: Simulator): Promise<readonly
 /** A node for each webhook: for one that is not there, a webhook calls nobody. */
 function wide(): WorldSpec {
   const nodes = Array.from({ length: HOOKS }, (_, n) => ({ name: `rack${n}` }));
-  return { cluster: 'calm', nodes, storages: [], guests: [], ...basculeRights('9.2') };
+  return { cluster: 'calm', nodes, storages: [], guests: [], ...basculeRights() };
 }
 
 /** Four nodes with many small containers, and a storage for their backups. */
@@ -224,6 +224,6 @@ function crowded(): WorldSpec {
     ],
     guests: Array.from({ length: BACKUPS }, (_, n) => ({ vmid: 1000 + n, node: nodes[n % 4]!, name: `ct${n}` })),
     backupJobs: [{ id: 'nightly', storage: 'backups', schedule: '02:30', vmid: 'all' }],
-    ...basculeRights('9.2'),
+    ...basculeRights(),
   };
 }

@@ -6,8 +6,8 @@ import { demoWorld, startSimulator } from '../../adapters/simulator/index.ts';
  */
 const thinks = Number(process.argv[2] ?? 0);
 const host = process.argv[3];
-const world = host ? { ...demoWorld('9.2'), qdevice: { host } } : undefined;
-const simulator = await startSimulator({ pve: '9.2', speed: 0, world });
+const world = host ? { ...demoWorld(), qdevice: { host } } : undefined;
+const simulator = await startSimulator({ speed: 0, world });
 if (thinks > 0) simulator.onRequest({ times: Number.POSITIVE_INFINITY }, { kind: 'delay', ms: thinks });
 const { urls, fingerprint } = simulator;
 process.stdout.write(`${JSON.stringify({ urls, fingerprint, token: simulator.token('bascule@pve!operate') })}\n`);

@@ -41,7 +41,7 @@ const ROUNDS = 5;
 const TOKEN = 'bascule@pve!operate';
 
 async function openSite(count: number): Promise<Simulator> {
-  const demo = demoWorld('9.2');
+  const demo = demoWorld();
   const guests = Array.from({ length: count }, (_, n) => ({
     vmid: 300 + n,
     node: `ovh${(n % 3) + 1}`,
@@ -56,7 +56,7 @@ async function openSite(count: number): Promise<Simulator> {
   ];
   const nodes = demo.nodes.slice(0, 3);
   const world = { ...demo, nodes, guests, replication: [], ha: [], haRules: [], backupJobs };
-  const simulator = await startSimulator({ pve: '9.2', world, taskMs: 1, pbs: true });
+  const simulator = await startSimulator({ world, taskMs: 1, pbs: true });
   // So the token changes backup jobs itself, and the site needs no SSH.
   for (const ugid of ['bascule@pve', TOKEN])
     for (const path of ['/', '/storage']) simulator.grant(ugid, path, 'Administrator');

@@ -19,7 +19,7 @@ function guestOn(node: string, index: number): GuestSpec {
 
 /** The third node keeps the quorum. */
 function siteWith(guests: GuestSpec[], replication: WorldSpec['replication'] = []): WorldSpec {
-  const site = SITE_WORLDS['two-nodes']('9.2');
+  const site = SITE_WORLDS['two-nodes']();
   const bridges = [{ iface: 'vmbr0', cidr: '192.168.1.13/24', gateway: '192.168.1.1' }];
   const nodes = [...site.nodes, { ...site.nodes[1], name: 'pve3', ip: '192.168.1.13', bridges }];
   return { ...site, nodes: nodes.map((node) => ({ ...node, memory: 256 * GIB })), guests, replication, ha: [] };

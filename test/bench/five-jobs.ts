@@ -72,7 +72,7 @@ function benchConfig(simulator: Simulator): Config {
 /** The connections are open, as monitoring keeps them, but the bot no longer remembers which programs the nodes have. */
 async function measure(startMs: number) {
   const ssh = { programSha256: nodeProgramSha256() };
-  const simulator = await startSimulator({ pve: '9.2', speed: 0, ssh, github: true, pbs: true, past: true });
+  const simulator = await startSimulator({ speed: 0, ssh, github: true, pbs: true, past: true });
   simulator.allowMount(PHOTOS);
   addFileSources(simulator);
   let skippedMs = 0;

@@ -1,6 +1,6 @@
 import { PBS_TOKEN_LINES } from '../../adapters/proxmox/pbs.ts';
 import { startFleet } from '../../adapters/simulator/fleet/index.ts';
-import type { Simulator } from '../../adapters/simulator/index.ts';
+import { DEFAULT_PVE, type Simulator } from '../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { NOT_ALLOWED } from '../../src/core/text/common-words.ts';
@@ -70,7 +70,7 @@ export async function hangRows(): Promise<Row[]> {
     const ssh = { programSha256: nodeProgramSha256() };
     const fleet = await startFleet({
       pbsTokenLines: PBS_TOKEN_LINES,
-      pve: '9.2',
+      pve: DEFAULT_PVE,
       clusters: ['z7'],
       isTidy: true,
       nights: 3,

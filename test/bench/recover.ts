@@ -18,9 +18,9 @@ async function timeToPlan(count: number): Promise<number> {
   const vm = { kind: 'qemu', node: 'pve2', storage: 'local-zfs', disk: 1 } as const;
   const guests = Array.from({ length: count }, (_, n) => ({ ...vm, vmid: 100 + n, name: `guest${n}` }));
   const replication = guests.map(({ vmid }) => ({ id: `${vmid}-0`, target: 'pve1' }));
-  const world = { ...SITE_WORLDS['two-nodes']('9.2'), ...basculeRights('9.2'), guests, replication };
+  const world = { ...SITE_WORLDS['two-nodes'](), ...basculeRights(), guests, replication };
   const ssh = { programSha256: nodeProgramSha256() };
-  const cluster = await startSimulator({ pve: '9.2', world, ssh, ownAddresses: true });
+  const cluster = await startSimulator({ world, ssh, ownAddresses: true });
   const nodes = cluster.nodes.map((node) => {
     const { host, port, hostKey } = cluster.ssh(node);
     return [node, { host, port, hostKeys: [hostKey] }] as const;

@@ -14,7 +14,7 @@ export async function requestRows(): Promise<Row[]> {
 
 /** One guest in five is a VM with a guest agent, and each guest is replicated to the next node. */
 function calmWorld(size: number): WorldSpec {
-  const { cluster, storages, users, roles, tokens, acl } = demoWorld('9.2');
+  const { cluster, storages, users, roles, tokens, acl } = demoWorld();
   const nodes = Array.from({ length: size }, (_, n) => ({ name: `node${n + 1}` }));
   const guests = Array.from({ length: size * GUESTS_OF_A_NODE }, (_, n) => ({
     vmid: 101 + n,

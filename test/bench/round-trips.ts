@@ -144,7 +144,7 @@ async function inDemo(lines: readonly string[]): Promise<Measured[]> {
 }
 
 async function largeDrain(): Promise<Measured[]> {
-  const demo = demoWorld('9.2');
+  const demo = demoWorld();
   const nodes = Array.from({ length: 20 }, (_, n) => ({ name: `pve${n + 1}`, cores: 32, memory: 256 * 1024 ** 3 }));
   const guests = Array.from({ length: 100 }, (_, n) => ({
     vmid: 100 + n,
@@ -153,7 +153,7 @@ async function largeDrain(): Promise<Measured[]> {
     name: `guest${n}`,
   }));
   const world = { ...demo, nodes, guests, replication: [], ha: [], haRules: [], backupJobs: [] };
-  const simulator = await startSimulator({ pve: '9.2', world });
+  const simulator = await startSimulator({ world });
   const off = {
     urls: simulator.urls.slice(0, 3),
     token: simulator.token('bascule@pve!operate'),
@@ -193,9 +193,9 @@ async function severalGuestRows(count: number, lines = FOR_SEVERAL): Promise<Row
     disk: 2,
     config: { net0: `name=eth0,bridge=vmbr0,hwaddr=BC:24:11:00:01:${(n + 16).toString(16)},ip=10.1.0.${n + 16}/24` },
   }));
-  const world = { ...demoWorld('9.2'), guests, replication: [], ha: [], haRules: [], backupJobs: [] };
+  const world = { ...demoWorld(), guests, replication: [], ha: [], haRules: [], backupJobs: [] };
   const ssh = { programSha256: nodeProgramSha256() };
-  const simulator = await startSimulator({ pve: '9.2', world, ssh, github: true });
+  const simulator = await startSimulator({ world, ssh, github: true });
   const vmids = (first: number, length: number) => Array.from({ length }, (_, n) => first + n).join();
   const fill = (line: string, length: number) =>
     line.replace('RUNNING', vmids(300, length)).replace('STOPPED', vmids(300 + count, length));

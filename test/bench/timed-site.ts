@@ -113,7 +113,7 @@ export async function openTimedSite(world: WorldSpec, stages: typeof STAGE_SECON
   delayCalls(time);
   allowDirectReads(true);
   const ssh = { programSha256: nodeProgramSha256() };
-  const simulator = await startSimulator({ pve: '9.2', speed: 1, clock: time, world, ssh });
+  const simulator = await startSimulator({ speed: 1, clock: time, world, ssh });
   for (const ugid of ['bascule@pve', 'bascule@pve!operate']) simulator.grant(ugid, '/vms', 'PVEVMAdmin');
   const tasks = delayTasks(simulator, time, { ...STAGE_SECONDS, ...stages });
   simulator.backups.addRunOfEachJob(lastNightOf(simulator.world));

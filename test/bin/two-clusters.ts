@@ -27,7 +27,7 @@ echo done
 export async function openTwoClusters(root: string) {
   const ssh = { programSha256: nodeProgramSha256() };
   const home = await openSimulator({ ssh, speed: 0, past: true, taskMs: 20 });
-  const lab = await openSimulator({ ssh, speed: 0, world: SITE_WORLDS['one-host']('9.2') });
+  const lab = await openSimulator({ ssh, speed: 0, world: SITE_WORLDS['one-host']() });
   const slack = await openSlackWithApp({ U000ALICE: 'Alice', U000OSCAR: 'Oscar' });
   const github = await githubPlatform(() => Date.now());
   onTestFinished(() => github.close());

@@ -62,7 +62,7 @@ test.runIf(hasHistory).for(Object.keys(DECLARATIONS))(
   'alerts that are %s stay so, and nothing is posted again',
   async (state) => {
     const { folder } = openTempFolder();
-    const spec = demoWorld('9.2');
+    const spec = demoWorld();
     spec.ha = [{ sid: 'ct:103', state: 'started' }];
     spec.haRules = [...(spec.haRules ?? []), { name: 'db', nodes: 'ovh2:2,ovh4:1', resources: 'ct:104', strict: true }];
     spec.backupJobs = spec.backupJobs?.map((job) => ({ ...job, vmid: 'all' }));

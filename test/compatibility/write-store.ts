@@ -26,7 +26,7 @@ const world = await openWorld({
   ssh: true,
   automations: ACCESS_SCHEDULES,
   sealer: createAuditSealer(AUDIT_KEY),
-  simulator: { speed: 0 },
+  simulator: { asRecorded: true, speed: 0 },
 });
 try {
   restoreKeyFiles(world.config.keys, { audit: AUDIT_KEY.toString('hex'), factor: FACTOR_KEY.toString('hex') });

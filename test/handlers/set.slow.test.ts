@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { DEFAULT_PVE } from '../../adapters/simulator/index.ts';
 import { DAY, toMs } from '../../src/core/basics/time-units.ts';
 import type { World } from '../support/fakes/bot-world.ts';
 import { openTestWorld } from '../support/fakes/test-world.ts';
@@ -6,7 +7,7 @@ import { openTestWorld } from '../support/fakes/test-world.ts';
 const poolOf = (world: World, vmid: number) =>
   [...world.simulator.world.state.pools.values()].find(({ vms }) => vms.includes(vmid))?.id;
 
-test.each(['8.4', '9.2'] as const)('on %s one plan changes tags, notes, start at boot and pool', async (pve) => {
+test.each(['8.4', DEFAULT_PVE] as const)('on %s one plan changes tags, notes, start at boot and pool', async (pve) => {
   const world = await openTestWorld({ pve });
   for (const vmid of [117, 200]) {
     Object.assign(world.guest(vmid)!.config, { tags: 'web', onboot: 0, description: 'root: hunter2\n' });

@@ -28,7 +28,7 @@ describe.skipIf(reasonToSkip())('in a real container', () => {
 
   /** The real node program answers for the accounts of the container, and the simulator for all else. */
   async function openBot(): Promise<World> {
-    const spec = demoWorld('9.2');
+    const spec = demoWorld();
     spec.guests?.push({ vmid: VMID, name: 'site', node: 'ovh1' });
     const world = await openTestWorld({ ssh: true, automations: [accessEnded], simulator: { speed: 0, world: spec } });
     appendFileSync(`/etc/pve/lxc/${VMID}.conf`, `net0: ${world.guest(VMID)!.config['net0']}\n`);

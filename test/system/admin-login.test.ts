@@ -61,7 +61,7 @@ describe.skipIf(reasonToSkip())('the admin’s own login', () => {
     chmodSync(folder, 0o755);
     env = standInForSystemd(folder);
     for (const name of ['admin', 'bascule_ed25519']) sh('ssh-keygen', '-qt', 'ed25519', '-N', '', '-f', at(name));
-    simulator = await startSimulator({ pve: '9.2' });
+    simulator = await startSimulator();
     ovh1 = await startAdminNode(at('ovh1'), at('admin'));
     ovh2 = await startAdminNode(at('ovh2'), at('admin'));
     for (const name of ['pveum', 'pvesh', 'proxmox-backup-manager'])

@@ -58,7 +58,6 @@ interface RealNodes {
 /** `strangers`: nodes over SSH, containers with a past, and so many people `p1`, `p2` … whose GitHub login is `p1-hub` … */
 export async function openCrashWorld(taskMs = 60, strangers = 0, real?: RealNodes): Promise<CrashWorld> {
   const simulator = await startSimulator({
-    pve: '9.2',
     taskMs,
     world: real?.world,
     ...(strangers > 0 ? { speed: 0, past: true, ssh: { programSha256: nodeProgramSha256() } } : {}),

@@ -46,7 +46,7 @@ function describeFile(place: string): string {
 
 describe.skipIf(reasonToSkip())('the whole bot with the real node program', () => {
   beforeAll(async () => {
-    const spec = demoWorld('9.2');
+    const spec = demoWorld();
     spec.storages.push({ id: 'store', type: 'btrfs', content: ['rootdir', 'backup'] });
     spec.guests?.push({ vmid: VMID, name: 'site', node: 'ovh1', storage: 'store' });
     // In real time, a schedule could post its card where a test expects an answer.

@@ -186,7 +186,7 @@ describe('the watch-only config of bascule.example.yaml, in a production install
   let simulator: Simulator;
   let slack: FakeSlack;
   beforeAll(async () => {
-    simulator = await startSimulator({ pve: '9.2', taskMs: 20, github: true });
+    simulator = await startSimulator({ taskMs: 20, github: true });
     slack = await startSlack();
     slack.clock.freeze();
   });

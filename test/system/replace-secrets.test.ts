@@ -37,7 +37,7 @@ test.skipIf(reasonToSkip() || !CAN_INSTALL_SERVICE)(
     sh('ssh-keygen', '-qt', 'ed25519', '-N', '', '-f', at('admin'));
     const [node, simulator, slack] = await Promise.all([
       startAdminNode(at('ovh1'), at('admin')),
-      startSimulator({ pve: '9.2' }),
+      startSimulator(),
       startSlack(),
     ]);
     onTestFinished(async () => {

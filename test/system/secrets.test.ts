@@ -182,7 +182,7 @@ describe('a broad session leaks no secret', () => {
 
 describe('an error holds no secret, however deep one looks', () => {
   test('errors of the Proxmox client', async () => {
-    const simulator = await startSimulator({ pve: '9.2', taskMs: 20 });
+    const simulator = await startSimulator({ taskMs: 20 });
     const closed = await closedPort();
     const token = simulator.token('bascule@pve!operate');
     const secret = secretOf(token);
@@ -323,7 +323,7 @@ describe('the program itself', () => {
   }
 
   test('prints no secret when it starts, ends, or cannot start', async () => {
-    const simulator = await startSimulator({ pve: '9.2', taskMs: 20, github: true });
+    const simulator = await startSimulator({ taskMs: 20, github: true });
     const slack = await startSlack();
     const closed = await closedPort();
     const token = simulator.token('bascule@pve!operate');

@@ -26,7 +26,7 @@ export type SpreadBots = Awaited<ReturnType<typeof openSpreadBots>>;
 export async function openSpreadBots({ slack, folder }: CrashWorld, url: string, names: readonly string[]) {
   const simulators = new Map<string, Simulator>();
   const ssh = { programSha256: nodeProgramSha256() };
-  for (const name of names) simulators.set(name, await startSimulator({ pve: '9.2', taskMs: 60, ssh }));
+  for (const name of names) simulators.set(name, await startSimulator({ taskMs: 60, ssh }));
   const github = await githubPlatform(() => Date.now());
   github.person('lea-hub', ed25519('lea'));
   const people = Object.entries(PEOPLE).map(([name, { slack: id, roles }]) => [name, { slack: id, roles }]);

@@ -1,5 +1,6 @@
 import { GIB } from '../../../src/core/basics/byte-units.ts';
 import type { GuestSpec, SimulatedPveVersion, WorldSpec } from './types.ts';
+import { DEFAULT_PVE } from './versions.ts';
 
 const nodes = ['ovh1', 'ovh2', 'ovh3', 'ovh4'];
 
@@ -16,7 +17,9 @@ const GUEST_PRIVILEGES = [
 ];
 
 /** What Bascule's own tokens hold; 8.4 has no VM.Replicate and wants Datastore.Allocate on /storage instead. */
-export function basculeRights(pve: SimulatedPveVersion): Pick<WorldSpec, 'users' | 'roles' | 'tokens' | 'acl'> {
+export function basculeRights(
+  pve: SimulatedPveVersion = DEFAULT_PVE,
+): Pick<WorldSpec, 'users' | 'roles' | 'tokens' | 'acl'> {
   const replicate = pve === '8.4' ? [] : ['VM.Replicate'];
   const agents = pve === '8.4' ? [] : ['VM.GuestAgent.Audit'];
   const storagePrivileges = ['Datastore.AllocateSpace', 'Datastore.AllocateTemplate', 'Datastore.Audit'];
@@ -64,7 +67,7 @@ export function basculeRights(pve: SimulatedPveVersion): Pick<WorldSpec, 'users'
 }
 
 /** The cluster of the demo: four nodes, eight containers, two machines, some protected, replicated and under HA. */
-export const demoWorld = (pve: SimulatedPveVersion): WorldSpec => ({
+export const demoWorld = (pve: SimulatedPveVersion = DEFAULT_PVE): WorldSpec => ({
   cluster: 'off',
   nodes: nodes.map((name, index) => ({ name, cores: 16, memory: (index < 2 ? 128 : 64) * GIB })),
   storages: [

@@ -2,6 +2,7 @@ import { GIB } from '../../../src/core/basics/byte-units.ts';
 import { basculeRights, demoWorld } from './demo-world.ts';
 import type { GuestSpec, SimulatedPveVersion, WorldSpec } from './types.ts';
 import { untidyWorld } from './untidy-world.ts';
+import { DEFAULT_PVE } from './versions.ts';
 
 /** Sites whose habits differ from those of the demo, so that nothing counts on its names, storages or network. */
 
@@ -24,7 +25,7 @@ function homeNode(name: string, ip: string) {
 }
 
 /** One host as the installer leaves it, with LVM-thin, behind a home router that serves DHCP. */
-export const homeLabWorld = (pve: SimulatedPveVersion): WorldSpec => ({
+export const homeLabWorld = (pve: SimulatedPveVersion = DEFAULT_PVE): WorldSpec => ({
   nodes: [homeNode('pve', '192.168.1.10')],
   networks: [{ bridge: 'vmbr0', dhcp: '192.168.1.100-192.168.1.199/24' }],
   storages: [
@@ -64,14 +65,14 @@ function mostlyVms(storage: string, first: string, second = first): GuestSpec[] 
   ];
 }
 
-const oneHostWorld = (pve: SimulatedPveVersion): WorldSpec => ({
+const oneHostWorld = (pve: SimulatedPveVersion = DEFAULT_PVE): WorldSpec => ({
   ...homeLabWorld(pve),
   templates: homeLabWorld(pve).templates?.concat({ volid: INSTALLER_ISO }),
   guests: mostlyVms('local-lvm', 'pve'),
 });
 
 /** Two nodes that replicate every guest to each other, without HA or a QDevice. Neither has quorum alone. */
-function twoNodesWorld(pve: SimulatedPveVersion): WorldSpec {
+function twoNodesWorld(pve: SimulatedPveVersion = DEFAULT_PVE): WorldSpec {
   const guests = mostlyVms('local-zfs', 'pve1', 'pve2');
   const other = (node: string) => (node === 'pve1' ? 'pve2' : 'pve1');
   return {
@@ -97,7 +98,7 @@ const onVnet = (host: number) => ({ bridge: 'apps', ip: `10.30.0.${host}/24`, gw
 const inVlan = (host: number) => ({ bridge: 'vmbr0', tag: 20, ip: `10.20.0.${host}/24`, gw: '10.20.0.1' });
 
 /** Three nodes with Ceph and HA. Their guests are in VLANs and on a vnet of SDN, and never in the nodes' network. */
-export function companyWorld(pve: SimulatedPveVersion): WorldSpec {
+export function companyWorld(pve: SimulatedPveVersion = DEFAULT_PVE): WorldSpec {
   const { acl = [], ...rights } = basculeRights(pve);
   const vnetGrants = ['bascule@pve', 'bascule@pve!operate'].map((ugid) => ({
     path: '/sdn/zones/office/apps',

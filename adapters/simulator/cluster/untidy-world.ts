@@ -1,6 +1,7 @@
 import { GIB } from '../../../src/core/basics/byte-units.ts';
 import { basculeRights } from './demo-world.ts';
 import type { GuestSpec, SimulatedPveVersion, StorageSpec, WorldSpec } from './types.ts';
+import { DEFAULT_PVE } from './versions.ts';
 
 /** A site with one guest of each awkward kind. All run on pve2, except the two that serve a storage. */
 
@@ -110,7 +111,7 @@ const STORAGES: readonly StorageSpec[] = [
   },
 ];
 
-export function untidyWorld(pve: SimulatedPveVersion): WorldSpec {
+export function untidyWorld(pve: SimulatedPveVersion = DEFAULT_PVE): WorldSpec {
   const others = GUESTS.map(({ vmid }) => vmid).filter((vmid) => vmid !== UNTIDY_VMIDS.backupServer);
   return {
     cluster: 'attic',

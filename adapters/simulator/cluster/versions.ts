@@ -1,5 +1,8 @@
 import type { SimulatedApiVersion, SimulatedPveVersion } from './types.ts';
 
+/** What new users install. The simulator, the demo and the tests' worlds start as this release. */
+export const DEFAULT_PVE = '9.3' satisfies SimulatedPveVersion;
+
 /** 9.3 is simulated from its source as 9.2 with additions, which each ask {@link runsPve93}. */
 export const apiVersionOf = (pve: SimulatedPveVersion): SimulatedApiVersion => (pve === '9.3' ? '9.2' : pve);
 

@@ -50,7 +50,7 @@ export const RETIRED_NODE = 'z9d';
 export const FLEET_DATASTORE = 'zpool';
 
 export interface FleetWorldOptions {
-  readonly pve: SimulatedPveVersion;
+  readonly pve?: SimulatedPveVersion;
   /** Where the Backup Server listens, on 127.0.0.1. */
   readonly backupServer: { readonly port: number; readonly fingerprint: string };
   /** The cluster has so many times its guests. */

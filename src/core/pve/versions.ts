@@ -1,6 +1,6 @@
 import type { PveVersion } from '../cluster/cluster.ts';
 
-const TRIED_RELEASES = ['8.4', '9.2'];
+const TRIED_RELEASES = ['8.4', '9.2', '9.3'];
 
 export const PVE_TOO_OLD = 'Bascule needs Proxmox VE 8 or newer';
 export const UPGRADE_PVE = 'upgrade Proxmox VE on every node';
@@ -12,8 +12,5 @@ export function whyPveIsTooOld({ major, text }: PveVersion): string | undefined 
 
 export function describeUntriedPve({ major, minor, text }: PveVersion): string | undefined {
   if (TRIED_RELEASES.includes(`${major}.${minor}`)) return undefined;
-  const tried = `Bascule was tried with ${TRIED_RELEASES.join(' and ')}`;
-  if (major === 9 && minor === 3)
-    return `Proxmox VE ${text} is untried: ${tried}. It knows 9.3 from its source, and has not been run with it`;
-  return `Proxmox VE ${text} is untried: ${tried}`;
+  return `Proxmox VE ${text} is untried: Bascule was tried with ${TRIED_RELEASES.join(', ')}`;
 }

@@ -10,7 +10,7 @@ async function openVm(schedule?: string, seconds = 0) {
   const noon = Date.UTC(2027, 0, 15, 12) / 1000;
   const clock = new ManualClock((noon + seconds) * 1000);
   const replication = schedule ? [{ id: '200-0', target: 'ovh1', schedule }] : [];
-  const { call, simulator } = await openTestClient({ clock, world: { ...demoWorld('9.2'), replication } });
+  const { call, simulator } = await openTestClient({ clock, world: { ...demoWorld(), replication } });
   const state = { lastSync: noon, lastTry: noon, lastNode: 'ovh4', failCount: 0, log: [] };
   if (schedule) simulator.world.node('ovh4').replication.set('200-0', state);
   const vm = simulator.world.guest(200)!;

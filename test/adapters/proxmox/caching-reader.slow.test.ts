@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { asked, openCluster } from './simulated-cluster.ts';
 
-describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
+describe.each(['8.4', DEFAULT_PVE] as const)('a cluster of %s', (pve) => {
   test('remembers within one view and looks anew in the next', async () => {
     const world = await openCluster(pve);
     const connection = world.connect();

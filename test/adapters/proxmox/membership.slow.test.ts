@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import { asked, openCluster } from './simulated-cluster.ts';
 
-describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
+describe.each(['8.4', DEFAULT_PVE] as const)('a cluster of %s', (pve) => {
   test('tells votes and members for three calls to one node', async () => {
     const world = await openCluster(pve);
     const told = await world.connect().reader().membership();

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { MigrationLog } from '../../../adapters/proxmox/migration-log.ts';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import type { Probe } from '../../../src/core/plans/plan.ts';
 import { openCluster } from './simulated-cluster.ts';
 
@@ -34,7 +35,7 @@ describe('the log of a migration', () => {
   });
 });
 
-describe.each(['8.4', '9.2'] as const)('after a lost answer, a cluster of %s tells', (pve) => {
+describe.each(['8.4', DEFAULT_PVE] as const)('after a lost answer, a cluster of %s tells', (pve) => {
   test('whether a guest has moved, is there but down, or is where it was', async () => {
     const world = await openCluster(pve);
     const { writer } = world.connect();

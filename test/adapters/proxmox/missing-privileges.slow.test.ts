@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { grantPrivilegeLine } from '../../../adapters/proxmox/missing-privileges.ts';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { openCluster } from './simulated-cluster.ts';
 
-describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
+describe.each(['8.4', DEFAULT_PVE] as const)('a cluster of %s', (pve) => {
   test('answers an empty list for lack of rights with the right that lacks', async () => {
     const world = await openCluster(pve);
     const view = world.connect({ token: 'nobody@pve!none' }).reader();

@@ -1,11 +1,12 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import { openCluster } from './simulated-cluster.ts';
 
 /** What monitoring gets from PVE: every answer as it came, and never an exception. */
 
 describe('looking at a cluster', () => {
   test('tells the data, when, and by its name the node that answered', async () => {
-    const setting = await openCluster('9.2');
+    const setting = await openCluster(DEFAULT_PVE);
     const { sim, connect } = setting;
     const seen = await connect({ nodes: ['ovh3'] }).observe('/nodes/ovh1/replication?guest=103');
     expect(seen).toMatchObject({
@@ -20,7 +21,7 @@ describe('looking at a cluster', () => {
   });
 
   test('goes on to the next node when one is dark, and stays with the one that answered', async () => {
-    const setting = await openCluster('9.2');
+    const setting = await openCluster(DEFAULT_PVE);
     const { sim, connect } = setting;
     const connection = connect();
     await sim.unplug('ovh1');
@@ -37,7 +38,7 @@ describe('looking at a cluster', () => {
   });
 
   test('does not stay with a node without quorum that it asked for a second opinion', async () => {
-    const setting = await openCluster('9.2');
+    const setting = await openCluster(DEFAULT_PVE);
     const connection = setting.connect({ nodes: ['ovh2', 'ovh1'] });
     setting.sim.partition(['ovh1'], ['ovh2', 'ovh3', 'ovh4']);
     await connection.observe('/cluster/status');
@@ -46,7 +47,7 @@ describe('looking at a cluster', () => {
   });
 
   test('a slow question that ran out of time is not repeated through the other addresses', async () => {
-    const setting = await openCluster('9.2');
+    const setting = await openCluster(DEFAULT_PVE);
     const { sim, connect } = setting;
     const connection = connect({ nodes: ['ovh1', 'ovh2'] });
     const path = '/nodes/ovh1/storage/backups/content';
@@ -55,7 +56,7 @@ describe('looking at a cluster', () => {
   });
 
   test('nodes that hang leave a connection for the status of the cluster', async () => {
-    const setting = await openCluster('9.2');
+    const setting = await openCluster(DEFAULT_PVE);
     const { sim, connect } = setting;
     const connection = connect({ nodes: ['ovh1'] });
     sim.onRequest({ path: '/nodes/ovh2/replication', times: 40 }, { kind: 'hang' });
@@ -64,7 +65,7 @@ describe('looking at a cluster', () => {
   });
 
   test('an answer that is no JSON, or none of Proxmox, has an error and no data; a refusal has its words', async () => {
-    const setting = await openCluster('9.2');
+    const setting = await openCluster(DEFAULT_PVE);
     const { sim, connect } = setting;
     const connection = connect({ nodes: ['ovh1'] });
     await connection.observe('/cluster/status');

@@ -250,7 +250,7 @@ test('numbers as text are numbers all the same', async () => {
   expect(await text!.nodes()).toEqual(await plain!.nodes());
 });
 
-describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
+describe.each(['8.4', '9.2', '9.3'] as const)('a cluster of %s', (pve) => {
   test('tells its version', async () => {
     const world = await openCluster(pve);
     const { major, minor, text } = await world.connect().reader().version();

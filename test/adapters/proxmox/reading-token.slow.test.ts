@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { pveSetupScript } from '../../../adapters/proxmox/setup-block.ts';
 import { pveSetupText } from '../../../adapters/proxmox/setup-text.ts';
 import { demoWorld } from '../../../adapters/simulator/cluster/demo-world.ts';
-import { simulatorRoutes } from '../../../adapters/simulator/index.ts';
+import { apiVersionOf } from '../../../adapters/simulator/cluster/versions.ts';
+import { DEFAULT_PVE, simulatorRoutes } from '../../../adapters/simulator/index.ts';
 import { facts, factsAreHere } from '../../support/fakes/proxmox-api-description.ts';
 import { openTestClient } from '../../support/fakes/simulator-client.ts';
 
@@ -19,7 +20,7 @@ function grantsOfBlock(pve: string) {
 
 test('setup pve gives the same rights as the block of init, and wider ones only when asked', () => {
   const privilegesIn = (text: string) => [...text.matchAll(/^pveum role add \w+ --privs '(.+)'/gm)].map(([, p]) => p);
-  const inBlock = grantsOfBlock('9.2').map(({ privs }) => privs.join());
+  const inBlock = grantsOfBlock(DEFAULT_PVE).map(({ privs }) => privs.join());
   expect(privilegesIn(pveSetupText({ ...setup, major: 9 }))).toEqual(inBlock);
   const wide = pveSetupText({ ...setup, major: 9, backupRights: true });
   expect(privilegesIn(wide).join()).toMatch(/VM\.Backup.*Datastore\.AllocateSpace/);
@@ -45,7 +46,7 @@ const PARAMETERS: Readonly<Record<string, Record<string, string | number>>> = {
   'POST /cluster/replication': { id: '103-5', target: 'ovh4', type: 'local' },
 };
 
-describe.each(['8.4', '9.2'] as const)('on PVE %s', (pve) => {
+describe.each(['8.4', DEFAULT_PVE] as const)('on PVE %s', (pve) => {
   test('every changing call of the simulator refuses it', async () => {
     const demo = demoWorld(pve);
     const grants = grantsOfBlock(pve);
@@ -99,7 +100,7 @@ describe.each(['8.4', '9.2'] as const)('on PVE %s', (pve) => {
       const isHeld = (privilege: string) => heldOn(path).includes(privilege);
       return rest.includes('any') ? wanted.some(isHeld) : wanted.every(isHeld);
     };
-    const passing = Object.entries(facts(pve).paths).flatMap(([path, methods]) =>
+    const passing = Object.entries(facts(apiVersionOf(pve)).paths).flatMap(([path, methods]) =>
       Object.entries(methods).flatMap(([method, described]) => {
         const check = (described as { permissions?: { check?: unknown[] } }).permissions?.check;
         return method !== 'GET' && described.allowtoken && check && mayPass(check) ? `${method} ${path}` : [];

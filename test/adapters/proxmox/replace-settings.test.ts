@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { openCluster } from './simulated-cluster.ts';
 
 test('a setting is written with the digest, once, and never over what somebody else has written', async () => {
-  const world = await openCluster('9.2');
+  const world = await openCluster(DEFAULT_PVE);
   const writer = world.connect().writer;
   const { config } = world.sim.world.guest(117)!;
   const guest = { node: 'ovh1', type: 'lxc', vmid: 117, name: 'wiki' } as const;

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { ReadOnlyClient } from '../../../adapters/proxmox/client.ts';
 import { DEFAULT_TASK_POLLING, followTask, listGuestTasks } from '../../../adapters/proxmox/tasks.ts';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import type { ApiRead } from '../../../src/core/pve/api-reads.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { create, created, ofCreate, openWriter, params } from './writer-on-cluster.ts';
@@ -22,7 +23,7 @@ test.each([99, 100, 1000, 1500])('a guest’s create is found behind %i later ta
   expect(await listGuestTasks(client, 'ovh1', 104, ['vzcreate'], 0)).toEqual([create]);
 });
 
-describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
+describe.each(['8.4', DEFAULT_PVE] as const)('changes on a cluster of %s', (pve) => {
   test('a task with warnings has succeeded', async () => {
     const { world, probe, done } = await openWriter(pve);
     world.sim.onTask(ofCreate, { warnings: ['one', 'two'] });

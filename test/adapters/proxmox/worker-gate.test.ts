@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import { unlessFailed } from '../../../src/core/failure.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import { withDeadline } from '../../../src/core/waiting/bystanders.ts';
@@ -15,7 +16,7 @@ const TIMEOUT = { kind: 'answer', status: 596, reason: 'Connection timed out' } 
 
 /** With `overlooks`, the node program sees no waiting worker. */
 async function openSite({ hasSsh = false, overlooks = false } = {}) {
-  const { sim, clock, connect, measured } = await openCluster('9.2');
+  const { sim, clock, connect, measured } = await openCluster(DEFAULT_PVE);
   const { workers } = sim.world;
   workers.proxyTimeoutMs = 0;
   sim.world.node('ovh1').bootedAt = 0;
@@ -332,7 +333,7 @@ test('a reboot frees the workers', async () => {
 });
 
 test('three clients that know nothing of each other take all workers, which the simulator notes', async () => {
-  const { sim, connect } = await openCluster('9.2');
+  const { sim, connect } = await openCluster(DEFAULT_PVE);
   sim.world.workers.proxyTimeoutMs = 0;
   sim.world.workers.switchProgram('ovh1', 'zpool', false);
   for (let client = 0; client < 3; client += 1) await connect().observe(POOLS);
@@ -344,7 +345,7 @@ test('three clients that know nothing of each other take all workers, which the 
 });
 
 test('in the simulator, a quick read waits for a slow one only if no other worker is free', async () => {
-  const { workers } = (await openCluster('9.2')).sim.world;
+  const { workers } = (await openCluster(DEFAULT_PVE)).sim.world;
   const firstOn = async (node: string, held: number) => {
     for (let n = 0; n < held; n += 1) workers.hold(node, POOLS, () => false);
     await workers.serve(node, 'hosts');

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { TaskMatch } from '../../../adapters/simulator/index.ts';
+import type { SimulatedPveVersion, TaskMatch } from '../../../adapters/simulator/index.ts';
 import type { ProbeAnswer, StepTrace } from '../../../src/core/cluster/cluster.ts';
 import { createCtStep } from '../../../src/core/operations/guest/create-ct.ts';
 import type { Effect, Probe } from '../../../src/core/plans/plan.ts';
@@ -23,7 +23,7 @@ export const create = createCtStep('ovh1', 130, 'robo2', params);
 export const created: Probe = create.probe;
 export const ofCreate: TaskMatch = { type: 'vzcreate', id: '130' };
 
-export async function openWriter(pve: '8.4' | '9.2', access?: Parameters<Setting['connect']>[0]) {
+export async function openWriter(pve: SimulatedPveVersion, access?: Parameters<Setting['connect']>[0]) {
   const world = await openCluster(pve);
   const cluster = world.connect(access);
   const trace: StepTrace = { run, intentAt: Date.now() };

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { DEFAULT_TASK_POLLING } from '../../../adapters/proxmox/tasks.ts';
 import { ProxmoxWriter } from '../../../adapters/proxmox/writer.ts';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import { destroyStep } from '../../../src/core/operations/guest/destroy.ts';
 import { rebootStep, shutdownStep, startStep, stopStep } from '../../../src/core/operations/guest/power.ts';
 import { stopTaskStep } from '../../../src/core/operations/guest/stop-task.ts';
@@ -16,7 +17,7 @@ import { create, created, ofCreate, openWriter, params, run } from './writer-on-
 
 const postLxc = { method: 'POST', path: '/nodes/ovh1/lxc' } as const;
 
-describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
+describe.each(['8.4', DEFAULT_PVE] as const)('changes on a cluster of %s', (pve) => {
   test('create a container, follow the task and read its log', async () => {
     const { cluster, probe } = await openWriter(pve);
     const lines: string[] = [];
@@ -276,7 +277,7 @@ describe('a task that a call should have started', () => {
 });
 
 test('the stop of a task is a success although it starts no task', async () => {
-  const { world, cluster } = await openWriter('9.2');
+  const { world, cluster } = await openWriter(DEFAULT_PVE);
   world.sim.faults.onTask(ofCreate, { hang: true });
   const { upid } = await cluster.writer.send(create.call);
   expect(await cluster.writer.send(stopTaskStep('ovh1', upid!, 130).call)).toEqual({});

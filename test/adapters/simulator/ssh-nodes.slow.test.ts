@@ -38,7 +38,7 @@ const open = (from: Simulator, sha256 = nodeProgramSha256()): NodeProgramTranspo
 };
 
 beforeEach(async () => {
-  simulator = await startSimulator({ pve: '9.2', taskMs: 10, speed: 0, ssh: { programSha256: nodeProgramSha256() } });
+  simulator = await startSimulator({ taskMs: 10, speed: 0, ssh: { programSha256: nodeProgramSha256() } });
   onTestFinished(() => simulator.close());
   shell = open(simulator);
 });

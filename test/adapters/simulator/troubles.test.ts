@@ -8,7 +8,7 @@ let client: Client;
 let clock: ManualClock;
 beforeEach(async () => {
   clock = new ManualClock(Date.parse('2026-10-07T10:00:00Z'));
-  client = await openTestClient({ clock, world: demoWorld('9.2'), speed: 0, taskMs: 1000 });
+  client = await openTestClient({ clock, world: demoWorld(), speed: 0, taskMs: 1000 });
 });
 
 const trouble = (id: string) => demoTroubles.find((one) => one.id === id)!;

@@ -41,7 +41,8 @@ export async function onSite<Result>(
     'test/support/fakes/fleet-world.ts',
   );
   const { cluster, scale, guests } = SITES[name];
-  const world = await openFleetWorld({ clusters: [cluster], scale, isTidy: true, nights: 1, snapshots: 0, ...options });
+  const fleet = { pve: '9.2', clusters: [cluster], scale, isTidy: true, nights: 1, snapshots: 0 } as const;
+  const world = await openFleetWorld({ ...fleet, ...options });
   try {
     const simulator = world.fleet.cluster(cluster);
     simulator.world.asRecorded = true;

@@ -102,7 +102,7 @@ describe('whatever is said', () => {
 
   beforeAll(async () => {
     process.on('unhandledRejection', note);
-    simulator = await startSimulator({ pve: '9.2', taskMs: 20, speed: 0, github: true });
+    simulator = await startSimulator({ taskMs: 20, speed: 0, github: true });
     proxy = await startMutatingProxy();
     proxy.target = simulator.url('ovh1');
     const config = configSchema.parse({

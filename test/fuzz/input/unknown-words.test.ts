@@ -36,9 +36,8 @@ const posted = () => ({ platform: 'web' as const, channel: 'ops', message: `m${+
 beforeAll(async () => {
   now = Date.now();
   // HA could not start the demo's VM elsewhere, and `ha list` would always warn of that.
-  const world = { ...demoWorld('9.2'), ha: [{ sid: 'ct:103', state: 'started' as const }] };
+  const world = { ...demoWorld(), ha: [{ sid: 'ct:103', state: 'started' as const }] };
   simulator = await startSimulator({
-    pve: '9.2',
     world,
     clock: { ...realClock, now: () => now },
     taskMs: 20,

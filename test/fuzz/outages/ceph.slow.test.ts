@@ -29,10 +29,10 @@ class CephWorld extends StoryWorld {
 
   static async open(): Promise<CephWorld> {
     const clock = new ManualClock(BEGINNING);
-    const site = companyWorld('9.2');
+    const site = companyWorld();
     const spec = { ...site, guests: site.guests?.filter(({ vmid }) => vmid === 101), ha: [], backupJobs: [] };
     const ssh = { programSha256: nodeProgramSha256() };
-    const simulator = await startSimulator({ pve: '9.2', world: spec, clock, speed: 1, ssh });
+    const simulator = await startSimulator({ world: spec, clock, speed: 1, ssh });
     const world = new CephWorld(simulator, clock, { hasWebhooks: false });
     onTestFinished(async () => {
       if (process.env['BASCULE_STORY']) console.log(world.transcript.join('\n'));

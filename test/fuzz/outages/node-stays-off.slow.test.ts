@@ -1,5 +1,11 @@
 import { expect, test } from 'vitest';
-import { basculeRights, ManualClock, type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
+import {
+  basculeRights,
+  DEFAULT_PVE,
+  ManualClock,
+  type Simulator,
+  startSimulator,
+} from '../../../adapters/simulator/index.ts';
 import { addBonds, setBondLeg } from '../../../adapters/simulator/systems/network.ts';
 import { addShare, setShareHanging } from '../../../adapters/simulator/systems/shares.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
@@ -37,7 +43,7 @@ function scenarioOf(seed: number) {
     off,
     living,
     home: random.pick(living),
-    pve: random.pick(['8.4', '9.2'] as const),
+    pve: random.pick(['8.4', DEFAULT_PVE] as const),
     /** Otherwise the nodes that stay off fail in the outage itself. */
     areOffBefore: outage === 'a loss of quorum' || seed % 2 === 1,
     /** Otherwise all guests come back by themselves. */

@@ -54,7 +54,7 @@ const SITE: WorldSpec = {
   })),
   pools: [{ id: 'prod' }],
   replication: [{ id: `${REPLICATED}-0`, target: 'pve1', schedule: '*/1' }],
-  ...basculeRights('9.2'),
+  ...basculeRights(),
 };
 
 class DeadNodeWorld extends StoryWorld {
@@ -66,7 +66,7 @@ class DeadNodeWorld extends StoryWorld {
   static async open(scenario: Scenario): Promise<DeadNodeWorld> {
     const clock = new ManualClock(BEGINNING);
     const ssh = { programSha256: nodeProgramSha256() };
-    const simulator = await startSimulator({ pve: '9.2', world: SITE, clock, speed: 1, taskMs: 4000, ssh });
+    const simulator = await startSimulator({ world: SITE, clock, speed: 1, taskMs: 4000, ssh });
     return Object.assign(new DeadNodeWorld(simulator, clock, { hasWebhooks: false }), { scenario });
   }
 

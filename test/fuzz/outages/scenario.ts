@@ -1,4 +1,4 @@
-import { basculeRights, type WorldSpec } from '../../../adapters/simulator/index.ts';
+import { basculeRights, DEFAULT_PVE, type WorldSpec } from '../../../adapters/simulator/index.ts';
 import { GIB } from '../../../src/core/basics/byte-units.ts';
 import { SeededRandom } from '../requests/seeded-random.ts';
 
@@ -6,13 +6,13 @@ import { SeededRandom } from '../requests/seeded-random.ts';
 
 const OUTAGES = ['power cut', 'cut cable', 'quick return', 'two nodes', 'second outage', 'bot dies'] as const;
 const SETUPS = [
-  { pve: '9.2', ha: 'unequal priorities' },
+  { pve: DEFAULT_PVE, ha: 'unequal priorities' },
   { pve: '8.4', ha: 'equal priorities' },
-  { pve: '9.2', ha: 'equal priorities' },
+  { pve: DEFAULT_PVE, ha: 'equal priorities' },
   { pve: '8.4', ha: 'unequal priorities' },
-  { pve: '9.2', ha: 'negative rule' },
-  { pve: '9.2', ha: 'balancer' },
-  { pve: '9.2', ha: 'disarmed' },
+  { pve: DEFAULT_PVE, ha: 'negative rule' },
+  { pve: DEFAULT_PVE, ha: 'balancer' },
+  { pve: DEFAULT_PVE, ha: 'disarmed' },
 ] as const;
 /**
  * - `prompt` and `late` follow the cards, at once or after some minutes.

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { basculeRights, ManualClock, startSimulator } from '../../../adapters/simulator/index.ts';
+import { basculeRights, DEFAULT_PVE, ManualClock, startSimulator } from '../../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { GIB } from '../../../src/core/basics/byte-units.ts';
 import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
@@ -26,7 +26,7 @@ function scenarioOf(seed: number) {
     upset: UPSETS[seed % UPSETS.length]!,
     end: ENDS[seed % ENDS.length]!,
     off: random.pick(NODES),
-    pve: random.pick(['8.4', '9.2'] as const),
+    pve: random.pick(['8.4', DEFAULT_PVE] as const),
     schedule: random.pick(['*/2', '*/15']),
     secondsPerPoll: random.pick([10, 15, 20]),
     minutes: random.pick([4, 15]),

@@ -24,7 +24,7 @@ const HOUSE = {
 
 /** Opens the world in which the stories play. */
 export async function openFuzzWorld(): Promise<World> {
-  const demo = withConfusingNames(withVmSources(demoWorld('9.2')));
+  const demo = withConfusingNames(withVmSources(demoWorld()));
   const world = await openWorld({
     ssh: true,
     automations: [],

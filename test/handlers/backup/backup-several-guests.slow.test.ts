@@ -19,7 +19,7 @@ when { resource.vmid == 303 };`;
 
 /** Guest 304 is called like a node, and the job `db` like guest 303. */
 async function openShop(): Promise<World> {
-  const demo = demoWorld('9.2');
+  const demo = demoWorld();
   const guests = [
     { vmid: 301, name: 'web1', node: 'ovh1' },
     { vmid: 302, name: 'web2', node: 'ovh1' },

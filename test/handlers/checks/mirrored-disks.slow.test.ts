@@ -3,7 +3,7 @@ import { demoWorld } from '../../../adapters/simulator/cluster/demo-world.ts';
 import { approve, approveAndHoldInApt, NO_JOBS, openNodes } from '../node/maintenance-world.ts';
 
 async function openVmOnZfs() {
-  const spec = demoWorld('9.2');
+  const spec = demoWorld();
   const guests = spec.guests?.filter(({ vmid }) => vmid === 200).map((vm) => ({ ...vm, node: 'ovh1' }));
   const world = await openNodes({
     simulator: { world: { ...spec, nodes: spec.nodes.slice(0, 2), guests, ...NO_JOBS } },

@@ -7,7 +7,7 @@ export type Guest = Partial<NonNullable<Spec['guests']>[number]>;
 
 /** The guests are 301 a, 302 b and so on, on ovh1. Every node has 16 GiB of memory, of which it uses 2 itself. */
 export async function openWithGuests(guests: readonly Guest[], more: Partial<Spec> = {}, ssh = false) {
-  const demo = demoWorld('9.2');
+  const demo = demoWorld();
   const spec: Spec = {
     ...demo,
     nodes: demo.nodes.map((node) => ({ ...node, memory: 16 * GIB })),

@@ -55,7 +55,7 @@ test.each<Row>([
 ])('the check storage-server %s', (_name, ...row) => expectFindings(storageServerCheck, ...row));
 
 test('a shutdown names the storages for disks that the guest serves, and not those for backups', async () => {
-  const spec = demoWorld('9.2');
+  const spec = demoWorld();
   const nfs = (id: string, content: string) =>
     ({
       id,
@@ -76,7 +76,7 @@ test.each([
   ['[fd00::110]:3260', 'fd00::110'],
   ['fd00::110', 'fd00::110'],
 ])('the iSCSI portal %s is the server of the LVM storage on top of it', async (portal, address) => {
-  const spec = demoWorld('9.2');
+  const spec = demoWorld();
   const storages = [
     ...spec.storages!,
     { id: 'san', type: 'iscsi', shared: true, content: ['none'], place: { portal } },
@@ -90,7 +90,7 @@ test.each([
 });
 
 test('a stop asks no agent while Proxmox may be freezing the VM, and says what it could not check', async () => {
-  const spec = demoWorld('9.2');
+  const spec = demoWorld();
   const bulk: StorageSpec = { id: 'bulk', type: 'nfs', content: ['images'], place: { server: '10.1.0.250' } };
   const site = { ...spec, storages: [...spec.storages!, bulk], replication: [{ id: '200-0', target: 'ovh3' }] };
   const bot = await openTestWorld({ simulator: { world: site } });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { FetchedGithubKeys } from '../../../src/core/people/github.ts';
@@ -317,27 +318,30 @@ test('the settings of a new container: the config gives them', () =>
     config({ searchdomain: 'lan' }),
   ));
 
-test.each(['8.4', '9.2'] as const)('on PVE %s an approved container runs, once, as the config says', async (pve) => {
-  const world = await openTestWorld({ pve });
-  await world.oscar.says('ct create hostname:robotoff2 node:ovh1');
-  const card = await world.alice.seesRequest('robotoff2');
-  expect(card).toContain('Approve');
-  await world.alice.clicks('Approve');
-  await world.oscar.reads('robotoff2', 'approved by alice', 'ovh3');
-  await world.bot.runner.settled();
-  await world.bot.outbox.settled();
-  const created = [...world.simulator.world.state.guests.values()].filter(
-    (guest) => guest.config['hostname'] === 'robotoff2',
-  );
-  expect(created).toHaveLength(1);
-  const ct = created[0]!;
-  expect(ct.running).toBe(true);
-  expect(ct.config).toMatchObject({ swap: 256, unprivileged: 1, onboot: 1, protection: 1 });
-  expect(String(ct.config['net0'])).toContain(`ip=10.1.0.${ct.vmid}/24`);
-  expect([...world.simulator.world.state.jobs.values()].filter((job) => job.guest === ct.vmid)).toMatchObject([
-    { target: 'ovh3', schedule: '*/5' },
-  ]);
-});
+test.each(['8.4', DEFAULT_PVE] as const)(
+  'on PVE %s an approved container runs, once, as the config says',
+  async (pve) => {
+    const world = await openTestWorld({ pve });
+    await world.oscar.says('ct create hostname:robotoff2 node:ovh1');
+    const card = await world.alice.seesRequest('robotoff2');
+    expect(card).toContain('Approve');
+    await world.alice.clicks('Approve');
+    await world.oscar.reads('robotoff2', 'approved by alice', 'ovh3');
+    await world.bot.runner.settled();
+    await world.bot.outbox.settled();
+    const created = [...world.simulator.world.state.guests.values()].filter(
+      (guest) => guest.config['hostname'] === 'robotoff2',
+    );
+    expect(created).toHaveLength(1);
+    const ct = created[0]!;
+    expect(ct.running).toBe(true);
+    expect(ct.config).toMatchObject({ swap: 256, unprivileged: 1, onboot: 1, protection: 1 });
+    expect(String(ct.config['net0'])).toContain(`ip=10.1.0.${ct.vmid}/24`);
+    expect([...world.simulator.world.state.jobs.values()].filter((job) => job.guest === ct.vmid)).toMatchObject([
+      { target: 'ovh3', schedule: '*/5' },
+    ]);
+  },
+);
 
 test.each([
   [9, [], false],

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
 import { PVE_VERSIONS } from '../../support/setup/extent.ts';
 import { DAY_MS, killAt, openToInterrupt, whenJournalWrites, wiki } from './interruptions.ts';
@@ -36,7 +37,7 @@ describe.each(PVE_VERSIONS)('on Proxmox VE %s', (pve) => {
 });
 
 test('a stopped container outside ZFS gets no disk until it runs, and its path can be checked', async () => {
-  const world = await openWithStorages('9.2', { ssh: true });
+  const world = await openWithStorages(DEFAULT_PVE, { ssh: true });
   const container = world.guest(120)!;
   const root = world.simulator.world.volumes.find(({ volid }) => String(container.config['rootfs']).startsWith(volid))!;
   Object.assign(root, { volid: 'fast:vm-120-disk-0', storage: 'fast' });
@@ -51,14 +52,14 @@ test('a stopped container outside ZFS gets no disk until it runs, and its path c
 });
 
 test('a VM without hotplug is said to need a restart', async () => {
-  const world = await openWithStorages('9.2');
+  const world = await openWithStorages(DEFAULT_PVE);
   configOf(world, 200)['hotplug'] = '0';
   await run(world, 'disk add 200 disk:20', 'add a disk to VM 200');
   await world.oscar.reads('Restart needed: VM 200 docker-staging gets scsi1 at its next start');
 });
 
 test('protection is set again when the disk is refused, even if the answer to lifting it was lost', async () => {
-  const world = await openWithStorages('9.2');
+  const world = await openWithStorages(DEFAULT_PVE);
   await world.oscar.says('disk add 117 disk:5 path:/srv/new');
   expect(await world.oscar.reads('add a disk to CT 117')).toContain('Whether /srv/new is empty is not known');
   world.simulator.loseAnswer({ method: 'PUT', path: '/nodes/ovh1/lxc/117/config' });
@@ -72,7 +73,7 @@ test('protection is set again when the disk is refused, even if the answer to li
 });
 
 test('a disk whose call is lost on the way is not asked for twice, and protection does not wait for a person', async () => {
-  const world = await openWithStorages('9.2');
+  const world = await openWithStorages(DEFAULT_PVE);
   const put = { method: 'PUT', path: '/nodes/ovh1/lxc/117/config' };
   world.simulator.faults.onRequest(put, { kind: 'delay', ms: 1 });
   world.simulator.faults.onRequest(put, { kind: 'drop' });
@@ -99,7 +100,7 @@ test.each([
   ['after the disk was added', 'done', 1],
   ['before the disk is added', 'failed', 0],
 ] as const)('a backup that begins %s delays the protection, and does not cost it', async (_when, state, step) => {
-  const world = await openWithStorages('9.2');
+  const world = await openWithStorages(DEFAULT_PVE);
   const guest = world.guest(117)!;
   const backup = Promise.withResolvers<void>();
   await addsDiskDisturbed(world, step, () => {
@@ -116,7 +117,7 @@ test.each([
 });
 
 test('no run waits for the lock of a killed backup, and its card says that the protection is off', async () => {
-  const world = await openWithStorages('9.2');
+  const world = await openWithStorages(DEFAULT_PVE);
   await addsDiskDisturbed(world, 0, () => Object.assign(world.guest(117)!, { lock: 'backup' }));
   await world.becomes('failed', 'disk add');
   await world.oscar.reads('Setting the protection of CT 117 wiki did not work: CT is locked (backup)');

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
 import { PVE_VERSIONS } from '../../support/setup/extent.ts';
 import { DAY_MS, killAt, openToInterrupt, wiki } from './interruptions.ts';
@@ -29,7 +30,7 @@ describe.each(PVE_VERSIONS)('on Proxmox VE %s', (pve) => {
 });
 
 test('the old disk of a VM takes the place of the new one with its settings, which then joins as a further disk', async () => {
-  const world = await openWithStorages('9.2');
+  const world = await openWithStorages(DEFAULT_PVE);
   await world.oscar.says('disk move 200 tank');
   await world.nina.clicks('Approve', 'move scsi0 of VM 200');
   await world.becomes('done', 'disk move');

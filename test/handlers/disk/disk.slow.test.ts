@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import { configOf, openWithStorages } from './storage-world.ts';
 
 test('what would hide data, break replication or not fit is refused before anybody is asked', async () => {
-  const world = await openWithStorages('9.2', { ssh: true });
+  const world = await openWithStorages(DEFAULT_PVE, { ssh: true });
   const refusals = {
     'disk add 103 disk:5 path:/etc/nginx': '/etc/nginx is not empty',
     'disk add 103 disk:5 path:/etc/hosts': 'is not a folder',
@@ -23,7 +24,7 @@ test('what would hide data, break replication or not fit is refused before anybo
 });
 
 test('a new container takes further disks, which are backed up', async () => {
-  const world = await openWithStorages('9.2');
+  const world = await openWithStorages(DEFAULT_PVE);
   await world.oscar.says('ct create hostname:files node:ovh1 vmid:150 disk:20,/srv/data=100');
   expect(await world.oscar.reads('CT 150 files')).toContain('20 GiB disk, 100 GiB at /srv/data');
   await world.nina.clicks('Approve', 'CT 150 files');

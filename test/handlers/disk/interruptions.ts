@@ -1,3 +1,4 @@
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import { Interrupted } from '../../../src/runs/abort-signal.ts';
 import { TWO_OTHERS, type World } from '../../support/fakes/bot-world.ts';
 import { openWithStorages } from './storage-world.ts';
@@ -6,7 +7,7 @@ export const DAY_MS = 86_400_000;
 
 /** CT 117 is protected and runs. A test interrupts a change of its disks at one write of the journal. */
 export const openToInterrupt = () =>
-  openWithStorages('9.2', { automations: [], config: { policy: TWO_OTHERS }, simulator: { taskMs: 5 } });
+  openWithStorages(DEFAULT_PVE, { automations: [], config: { policy: TWO_OTHERS }, simulator: { taskMs: 5 } });
 
 export const wiki = (world: World) => world.guest(117)!;
 

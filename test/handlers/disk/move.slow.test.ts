@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import { TWO_OTHERS, type World } from '../../support/fakes/bot-world.ts';
 import { DAY_MS, killAt, openToInterrupt, wiki } from './interruptions.ts';
 import { approveDestruction, configOf, openWithStorages } from './storage-world.ts';
 
 test('disk move shuts a container down, estimates for how long, keeps the old disk, and restarts it even on failure', async () => {
-  const world = await openWithStorages('9.2');
+  const world = await openWithStorages(DEFAULT_PVE);
   world.simulator.onTask({ type: 'move_volume' }, { fail: 'rsync failed', stage: 'copying' });
   await world.oscar.says('disk move 120 tank');
 
@@ -20,7 +21,7 @@ test('disk move shuts a container down, estimates for how long, keeps the old di
 });
 
 test('a plan names the nodes where HA could not start the guest, and does not say that a moved one stays off', async () => {
-  const world = await openWithStorages('9.2');
+  const world = await openWithStorages(DEFAULT_PVE);
   await world.oscar.says('disk move 201 tank');
   await world.oscar.reads('move scsi0 of VM 201', 'HA may move the guest to ovh2, ovh3, ovh4');
   await world.oscar.says('disk move 103 tank');
@@ -30,7 +31,7 @@ test('a plan names the nodes where HA could not start the guest, and does not sa
 });
 
 test('a VM moves its disk while it runs, and the button of the result deletes the old one', async () => {
-  const world = await openWithStorages('9.2', { config: { policy: TWO_OTHERS } });
+  const world = await openWithStorages(DEFAULT_PVE, { config: { policy: TWO_OTHERS } });
   await world.alice.says('disk move 201 tank');
   await world.nina.clicks('Approve', 'move scsi0 of VM 201');
   await world.alice.clicks('Remove the old disk', 'Disk moved');

@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import { TWO_OTHERS, type World } from '../../support/fakes/bot-world.ts';
 import { killAt, openToInterrupt, wiki } from './interruptions.ts';
 import { approveDestruction, configOf, openWithStorages } from './storage-world.ts';
 
 test('a bot that is stopped while it deletes a disk sets the protection again, even after a day away', async () => {
-  const world = await openWithStorages('9.2', { config: { policy: TWO_OTHERS } });
+  const world = await openWithStorages(DEFAULT_PVE, { config: { policy: TWO_OTHERS } });
   configOf(world, 201)['unused0'] = 'local-zfs:vm-201-disk-7';
   world.tasks.hold(() => configOf(world, 201)['protection'] === 0);
   await world.alice.says('disk remove 201');

@@ -1,9 +1,9 @@
-import { demoWorld } from '../../../adapters/simulator/index.ts';
+import { demoWorld, type SimulatedPveVersion } from '../../../adapters/simulator/index.ts';
 import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** `tank` is on every node, `fast` cannot be replicated, and only ovh2 has `solo`. */
-export async function openWithStorages(pve: '8.4' | '9.2', options: WorldOptions = {}) {
+export async function openWithStorages(pve: SimulatedPveVersion, options: WorldOptions = {}) {
   const demo = demoWorld(pve);
   const content = ['images', 'rootdir'];
   const total = 500 * 1024 ** 3;

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import { generateCloudInitDrive } from '../../../adapters/simulator/cluster/cloud-init-drive.ts';
+import { DEFAULT_PVE, type SimulatedPveVersion } from '../../../adapters/simulator/index.ts';
 import { DEMO_SITES } from '../../../src/cli/demo-sites.ts';
 import { OPS } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** The VMs 101 and 102 and the container 104 run on pve2, and are replicated to pve1. */
-async function openSite({ ssh = true, pve = '9.2' as '8.4' | '9.2' } = {}) {
+async function openSite({ ssh = true, pve = DEFAULT_PVE as SimulatedPveVersion } = {}) {
   const site = DEMO_SITES['two-nodes'];
   const world = await openTestWorld({
     ssh,

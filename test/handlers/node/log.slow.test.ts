@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import { hostStateOf } from '../../../adapters/simulator/systems/hosts.ts';
 import type { openWorld, WorldOptions } from '../../support/fakes/bot-world.ts';
 import { letTimePass } from '../../support/fakes/small-site.ts';
@@ -46,7 +47,7 @@ test('node log covers the last 24 hours, and its pages end after 500 lines', asy
   expect(await alice.reads('of 501 lines', 'first shown', 'give an earlier time')).not.toContain('left out');
 });
 
-test.each(['8.4', '9.2'] as const)(
+test.each(['8.4', DEFAULT_PVE] as const)(
   'on %s, node log asks for Sys.Syslog, and converts typed times from the cluster’s time zone to the node’s',
   async (pve) => {
     world = await openTestWorld({ pve });

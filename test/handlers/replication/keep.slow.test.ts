@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { demoWorld } from '../../../adapters/simulator/index.ts';
+import { DEFAULT_PVE, demoWorld, type SimulatedPveVersion } from '../../../adapters/simulator/index.ts';
 import { APPROVAL_NEEDED } from '../../../src/core/text/common-words.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 let world: World;
 
-async function open(cluster: ReturnType<typeof demoWorld>, pve: '8.4' | '9.2' = '9.2'): Promise<void> {
+async function open(cluster: ReturnType<typeof demoWorld>, pve: SimulatedPveVersion = DEFAULT_PVE): Promise<void> {
   world = await openTestWorld({ ssh: true, automations: [], pve, simulator: { speed: 1, past: true, world: cluster } });
 }
 
@@ -36,7 +36,7 @@ async function approve(command: string): Promise<void> {
 test.for([
   ['8.4', 10],
   ['8.4', 240],
-  ['9.2', 240],
+  [DEFAULT_PVE, 240],
 ] as const)('on %s, replication keep after %i s keeps the lost changes of two guests', async ([version, seconds]) => {
   const demo = demoWorld(version);
   await open(
@@ -48,7 +48,7 @@ test.for([
     },
     version,
   );
-  if (version === '9.2') world.simulator.switchBalancer(true);
+  if (version !== '8.4') world.simulator.switchBalancer(true);
   await world.simulator.unplug('ovh2');
   await goesOn(seconds);
   await world.oscar.says('replication keep ovh2');
@@ -62,7 +62,7 @@ test.for([
 });
 
 test('one’s own confirmation is enough to keep lost changes, with or without a change of HA', async () => {
-  const demo = demoWorld('9.2');
+  const demo = demoWorld();
   await open({
     ...demo,
     replication: ['103-0', '104-0'].map((id) => ({ id, target: 'ovh3' })),
@@ -79,7 +79,7 @@ test('one’s own confirmation is enough to keep lost changes, with or without a
 });
 
 test('a request that fails halfway says that the node must still stay away', async () => {
-  await open(demoWorld('9.2'));
+  await open(demoWorld());
   await world.simulator.unplug('ovh2');
   await goesOn(240);
   world.simulator.onRequest({ method: 'PUT', path: /replication/ }, { kind: 'answer', status: 403, reason: 'Denied' });
@@ -91,7 +91,7 @@ test('a request that fails halfway says that the node must still stay away', asy
 
 test('a guest that is recovered from its replica does not fail back onto its newer data', async () => {
   await open({
-    ...demoWorld('9.2'),
+    ...demoWorld(),
     replication: [{ id: '103-0', target: 'ovh4' }],
     ha: [{ sid: 'ct:103', state: 'started', maxRelocate: 0 }],
     haRules: [{ name: 'home', nodes: 'ovh2:2', resources: 'ct:103', strict: false }],
@@ -111,7 +111,7 @@ test('a guest that is recovered from its replica does not fail back onto its new
 });
 
 test('a node with lost changes must stay off even when its alert is called expected', async () => {
-  await open(demoWorld('9.2'));
+  await open(demoWorld());
   await world.polls();
   await world.simulator.unplug('ovh2');
   for (let round = 0; round < 8; round += 1) {
@@ -131,7 +131,7 @@ test('a node with lost changes must stay off even when its alert is called expec
 });
 
 test('a new job to a node that never failed does not spare a change of HA its approval', async () => {
-  const cluster = { ...demoWorld('9.2'), haRules: [] };
+  const cluster = { ...demoWorld(), haRules: [] };
   const world = await openTestWorld({ ssh: true, automations: [], simulator: { speed: 0, world: cluster } });
   const { jobs } = world.simulator.world.state;
   jobs.set('103-1', { ...jobs.get('103-0')!, id: '103-1' });

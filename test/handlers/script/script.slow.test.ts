@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import { simulatedScriptsOf } from '../../../adapters/simulator/node-program/site-scripts.ts';
 import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
 import { wantedAllowances } from '../../../src/config/wanted-allowances.ts';
@@ -33,23 +34,26 @@ function open({ config, ...more }: WorldOptions = {}) {
 }
 
 describe('a script of the site', () => {
-  test.each(['8.4', '9.2'] as const)('shows what will run, and runs once somebody approves, on %s', async (pve) => {
-    const { oscar, nina, world, runs } = await open({ pve });
-    await oscar.says(`script tidy 103 what:Images site:"it's; $(id)"`);
-    const [tidy] = wantedAllowances(world.config, 'off').siteScripts;
-    await oscar.reads(
-      'run script tidy in CT 103',
-      'as root',
-      'cannot be undone',
-      'images',
-      ...TEXT.split('\n'),
-      tidy!.sha256,
-    );
-    expect(runs()).toEqual([]);
-    await nina.clicks('Approve');
-    await oscar.reads('Script OK: tidy in CT 103', 'Exit code 0', "tidied images of it's; $(id)");
-    expect(runs()).toHaveLength(1);
-  });
+  test.each(['8.4', DEFAULT_PVE] as const)(
+    'shows what will run, and runs once somebody approves, on %s',
+    async (pve) => {
+      const { oscar, nina, world, runs } = await open({ pve });
+      await oscar.says(`script tidy 103 what:Images site:"it's; $(id)"`);
+      const [tidy] = wantedAllowances(world.config, 'off').siteScripts;
+      await oscar.reads(
+        'run script tidy in CT 103',
+        'as root',
+        'cannot be undone',
+        'images',
+        ...TEXT.split('\n'),
+        tidy!.sha256,
+      );
+      expect(runs()).toEqual([]);
+      await nina.clicks('Approve');
+      await oscar.reads('Script OK: tidy in CT 103', 'Exit code 0', "tidied images of it's; $(id)");
+      expect(runs()).toHaveLength(1);
+    },
+  );
 
   test('offers the whole of a line that is too long for its card', async () => {
     const { oscar, world, approved } = await open();

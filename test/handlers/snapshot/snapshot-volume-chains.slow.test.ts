@@ -6,7 +6,7 @@ import { addSnapshot, approved, names, openWithRollback } from './snapshot-world
 
 /** VMs 301 and 302 have a disk of 200 GiB each, on a storage of 850 GiB with volume chains. */
 function openOn(type: 'lvm' | 'nfs', settings = {}) {
-  const spec = demoWorld('9.2');
+  const spec = demoWorld();
   const place = { 'snapshot-as-volume-chain': '1', ...settings };
   spec.storages!.push({ id: 'san', type, content: ['images'], shared: true, total: 850 * GIB, place });
   for (const vmid of [301, 302])

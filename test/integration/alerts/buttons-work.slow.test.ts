@@ -7,7 +7,7 @@ import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 let world: World;
 
-async function open(cluster = demoWorld('9.2')): Promise<void> {
+async function open(cluster = demoWorld()): Promise<void> {
   world = await openTestWorld({
     ssh: true,
     automations: [],
@@ -92,7 +92,7 @@ test('no button of the demo’s troubles is refused, with quorum or without', as
 });
 
 test('after the loss of a node, one button brings back the guests that have a replica or a backup', async () => {
-  await open({ ...demoWorld('9.2'), ha: [], haRules: [], replication: [{ id: '117-0', target: 'ovh3' }] });
+  await open({ ...demoWorld(), ha: [], haRules: [], replication: [{ id: '117-0', target: 'ovh3' }] });
   await goesOn(20);
   await world.simulator.unplug('ovh1');
   await goesOn(240, 40);
@@ -107,7 +107,7 @@ test('after the loss of a node, one button brings back the guests that have a re
 });
 
 test('a node that stopped reporting before it failed still names the guests that ran there', async () => {
-  await open({ ...demoWorld('9.2'), ha: [], haRules: [], replication: [{ id: '110-0', target: 'ovh1' }] });
+  await open({ ...demoWorld(), ha: [], haRules: [], replication: [{ id: '110-0', target: 'ovh1' }] });
   await goesOn(20);
   world.simulator.world.node('ovh3').hasNoReports = true;
   await goesOn(120, 40);
@@ -122,7 +122,7 @@ test.each([
   ['ovh2', /the disks themselves/],
 ])('a guest that HA put on a node without its disks is started on %s from its card', async (node, age) => {
   await open({
-    ...demoWorld('9.2'),
+    ...demoWorld(),
     haRules: [],
     replication: [{ id: '103-0', target: 'ovh4' }],
     ha: [{ sid: 'ct:103', state: 'started', maxRelocate: 0 }],
@@ -162,7 +162,7 @@ test('start resumes a halted VM, and fails if it halts again', async () => {
 test.each(['guest-panicked', 'internal-error'] as const)(
   'a VM in the state %s is not resumed, but rebooted by force from its alert',
   async (state) => {
-    await open({ ...demoWorld('9.2'), ha: [], haRules: [] });
+    await open({ ...demoWorld(), ha: [], haRules: [] });
     const vm = world.guest(200)!;
     await goesOn(20);
     vm.halted = state;

@@ -40,7 +40,7 @@ test('a node named proxmox erases no advice about Proxmox, and a hidden guest 50
   world = await openTestWorld({
     watch: true,
     automations: [],
-    simulator: { speed: 1, world: withConfusingNames(demoWorld('9.2')) },
+    simulator: { speed: 1, world: withConfusingNames(demoWorld()) },
     config: { policy: { directory } },
     cluster: { systems: { web: { wiki: { address: `http://127.0.0.1:${site.port}/`, guest: 117 } } } },
   });
@@ -65,7 +65,7 @@ test('a node named proxmox erases no advice about Proxmox, and a hidden guest 50
 });
 
 test('the alert about a storage of the node pve-200 is not hidden with the guest 200', async () => {
-  const renamed = JSON.parse(JSON.stringify(demoWorld('9.2')).replaceAll('ovh4', 'pve-200'));
+  const renamed = JSON.parse(JSON.stringify(demoWorld()).replaceAll('ovh4', 'pve-200'));
   world = await openTestWorld({ watch: true, automations: [], simulator: { speed: 1, world: renamed } });
   await goesOn(3, 40);
   world.simulator.fillStorage('pve-200', 'local');
@@ -77,7 +77,7 @@ test('the alert about a storage of the node pve-200 is not hidden with the guest
 
 describe('in a night with every trouble of the demo and a failover', () => {
   const heard: { at: number; news: readonly News[] }[] = [];
-  const { guests = [] } = demoWorld('9.2');
+  const { guests = [] } = demoWorld();
   const seeingOnly = (own: number) => ({
     isLimited: true,
     hides: (vmid: number) => vmid !== own,

@@ -107,7 +107,7 @@ test.each([
   ['node reboot pve down:yes', 'reboot node pve', 'Rebooted: pve'],
   ['node update pve down:yes reboot:yes', 'update node pve', 'Updated: pve'],
 ])('a single host that boots for 5 minutes after %s raises no alarm', async (command, title, result) => {
-  await open(homeLabWorld('9.2'));
+  await open(homeLabWorld());
   packagesOf(world.simulator.world, 'pve').rebootFault = 'stays-off';
   await approve(command, title);
   await goesOff('pve');
@@ -121,7 +121,7 @@ test.each([
 });
 
 test('a single host that is not back 15 minutes after its reboot is critical', async () => {
-  await open(homeLabWorld('9.2'));
+  await open(homeLabWorld());
   packagesOf(world.simulator.world, 'pve').rebootFault = 'stays-off';
   await approve('node reboot pve down:yes', 'reboot node pve');
   await goesOff('pve');
@@ -132,7 +132,7 @@ test('a single host that is not back 15 minutes after its reboot is critical', a
 
 /** Without HA, only the task `stopall` tells a reboot from a loss, and the other nodes do not hear of it. */
 async function rebootUnannounced(): Promise<void> {
-  await open({ ...demoWorld('9.2'), ha: [], haRules: [] });
+  await open({ ...demoWorld(), ha: [], haRules: [] });
   packagesOf(world.simulator.world, 'ovh4').rebootFault = 'stays-off';
   await approve('node reboot ovh4 down:yes', 'reboot node ovh4');
   await goesOff('ovh4');
@@ -158,7 +158,7 @@ test('such a node is critical if it is not back 15 minutes after its reboot', as
 });
 
 test.each([true, false])('the reboot of one of two nodes raises no alarm (drained first: %s)', async (drains) => {
-  const spec = demoWorld('9.2');
+  const spec = demoWorld();
   const guests = spec.guests?.filter(({ vmid }) => vmid === 102).map((guest) => ({ ...guest, node: 'ovh2' }));
   await open({ ...spec, nodes: spec.nodes.slice(0, 2), guests, replication: [], ha: [], haRules: [], backupJobs: [] });
   if (drains) {
@@ -174,7 +174,7 @@ test.each([true, false])('the reboot of one of two nodes raises no alarm (draine
 });
 
 test('the quorum that two nodes lose by an approved update raises no alarm', async () => {
-  const spec = demoWorld('9.2');
+  const spec = demoWorld();
   const guests = spec.guests?.filter(({ node }) => node === 'ovh1');
   await open({ ...spec, nodes: spec.nodes.slice(0, 2), guests, replication: [], ha: [], haRules: [], backupJobs: [] });
   packagesOf(world.simulator.world, 'ovh2').rebootFault = 'stays-off';

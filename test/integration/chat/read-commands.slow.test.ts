@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import { QUORUM_OK, RUN_IT } from '../../../src/core/text/common-words.ts';
 import { type Name, OPS, PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 import { site } from '../../support/fakes/policy-questions.ts';
@@ -14,7 +15,7 @@ const open = async (options: WorldOptions = {}) => {
 };
 const SITES = { Roubaix: ['ovh1', 'ovh2'], Strasbourg: ['ovh3', 'ovh4'] };
 
-describe.each(['8.4', '9.2'] as const)('quorum on PVE %s', (pve) => {
+describe.each(['8.4', DEFAULT_PVE] as const)('quorum on PVE %s', (pve) => {
   test('all up: votes, what is needed, how many more may fail', async () => {
     const { vera } = await open({ pve });
     await vera.says('quorum');

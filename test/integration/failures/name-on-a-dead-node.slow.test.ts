@@ -5,7 +5,7 @@ import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** Both clusters have a guest called staging. In `off` its node is dead, so Proxmox no longer lists its name. */
 async function restartWithDeadNode({ wasSeen }: { readonly wasSeen: boolean }) {
-  const lab = await startSimulator({ pve: '9.2' });
+  const lab = await startSimulator();
   onTestFinished(() => lab.close());
   const others = { lab: { urls: lab.urls, token: lab.token('bascule@pve!operate'), fingerprints: [lab.fingerprint] } };
   const world = await openTestWorld({ watch: true, automations: [], others });

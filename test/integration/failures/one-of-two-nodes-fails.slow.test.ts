@@ -20,7 +20,7 @@ async function passes(world: World, polls: number, seconds = 20): Promise<void> 
 }
 
 async function withDeadNode(ssh: boolean, afterLastPoll?: (world: World) => Promise<void>): Promise<World> {
-  const simulator = { world: { ...SITE_WORLDS['two-nodes']('9.2'), ...basculeRights('9.2') }, ownAddresses: true };
+  const simulator = { world: { ...SITE_WORLDS['two-nodes'](), ...basculeRights() }, ownAddresses: true };
   const cluster = { house: { ct: { replicateTo: ['pve1', 'pve2'] }, rules: { replication: true } } };
   const world = await openTestWorld({ watch: true, ssh, automations: [], simulator, cluster });
   world.simulator.backups.addRunOfEachJob(Math.floor(world.tasks.now() / 1000) - 600);

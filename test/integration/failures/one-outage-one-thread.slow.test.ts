@@ -6,7 +6,7 @@ import { OPS } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 async function openTwoNodes() {
-  const site = { world: { ...SITE_WORLDS['two-nodes']('9.2'), ...basculeRights('9.2') }, speed: 0 };
+  const site = { world: { ...SITE_WORLDS['two-nodes'](), ...basculeRights() }, speed: 0 };
   const world = await openTestWorld({
     watch: true,
     ssh: true,

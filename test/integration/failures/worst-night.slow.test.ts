@@ -21,7 +21,7 @@ function guestOf(vmid: number): GuestSpec {
 }
 
 function clusterOf(nodes: 2 | 3): WorldSpec {
-  const pair = SITE_WORLDS['two-nodes']('9.2');
+  const pair = SITE_WORLDS['two-nodes']();
   const spareOf = (vmid: number) => (nodes === 3 && vmid % 2 === 0 ? 'pve3' : 'pve1');
   const replication = ON_PVE2.map((vmid) => ({ id: `${vmid}-0`, target: spareOf(vmid), schedule: '*/5' }));
   const cluster = { ...pair, guests: ON_PVE2.map(guestOf), replication };

@@ -3,6 +3,7 @@ import { pveSetupText } from '../../../adapters/proxmox/setup-text.ts';
 import { DEMO_VM_SETTINGS } from '../../../adapters/simulator/cluster/cloud-images.ts';
 import { demoWorld } from '../../../adapters/simulator/cluster/demo-world.ts';
 import type { WorldSpec } from '../../../adapters/simulator/cluster/types.ts';
+import { DEFAULT_PVE, type SimulatedPveVersion } from '../../../adapters/simulator/index.ts';
 import { slackManifest } from '../../../adapters/slack/index.ts';
 import launcher from '../../../bin/bascule.cjs';
 import { commands } from '../../../handlers/index.ts';
@@ -66,7 +67,7 @@ test('the manual names the Node that Bascule needs', () => {
 });
 
 /** The `pveum` lines to which the manual leads, with the optional ones, as rights of a simulated cluster. */
-function rightsOf(pve: '8.4' | '9.2'): Pick<WorldSpec, 'users' | 'roles' | 'tokens' | 'acl'> {
+function rightsOf(pve: SimulatedPveVersion): Pick<WorldSpec, 'users' | 'roles' | 'tokens' | 'acl'> {
   const printed = pveSetupText({ ...setup, changes: commands, major: Number.parseInt(pve, 10) });
   const lines = printed.replaceAll(/^# +(?=pveum )/gm, '');
   const roles = [...lines.matchAll(/^pveum role add (\w+) --privs '([^']+)'/gm)];
@@ -88,7 +89,7 @@ function rightsOf(pve: '8.4' | '9.2'): Pick<WorldSpec, 'users' | 'roles' | 'toke
   };
 }
 
-describe.each(['8.4', '9.2'] as const)('the rights that setup pve prints, on PVE %s', (pve) => {
+describe.each(['8.4', DEFAULT_PVE] as const)('the rights that setup pve prints, on PVE %s', (pve) => {
   let world: World;
   const open = async (token: string, more: Partial<WorldOptions> = {}) => {
     const simulated = { ...demoWorld(pve), ...rightsOf(pve) };
@@ -133,7 +134,7 @@ describe.each(['8.4', '9.2'] as const)('the rights that setup pve prints, on PVE
     const refused = simulator.requests.filter(({ status }) => (status ?? 0) >= 400);
     // Only by asking does the bot learn that an updated node hides the backup files.
     const kinds = new Set(refused.map(({ status, path }) => `${status} ${path.split('/').at(-1)}`));
-    expect([...kinds]).toEqual(pve === '9.2' ? ['403 prunebackups'] : []);
+    expect([...kinds]).toEqual(pve !== '8.4' ? ['403 prunebackups'] : []);
     await oscar.says('ct start 115');
     await oscar.reads('NOT POSSIBLE here', 'readonly: true', 'pct start 115');
     expect(simulator.effects.all).toEqual([]);

@@ -43,5 +43,5 @@ export const companyCluster: WorldSpec = {
     { id: 'offsite', storage: 'vault', schedule: '21:00', vmid: '102,103,104,202' },
     { id: 'weekly', storage: 'vault', schedule: 'sun 05:00', vmid: '105,108' },
   ],
-  ...basculeRights('9.2'),
+  ...basculeRights(),
 };

@@ -90,7 +90,6 @@ export class Month {
   static async begins(at: string): Promise<Month> {
     const hand = new ManualClock(DateTime.fromISO(at, { zone: ZONE }).toMillis());
     const simulator = await startSimulator({
-      pve: '9.2',
       world: companyCluster,
       clock: hand,
       speed: 1,

@@ -52,7 +52,7 @@ test('somebody who sees only one of its guests can neither find nor approve a re
 });
 
 test('rules about all VMs, and about a pool that the token cannot see, hold in a list too', async () => {
-  const cluster = demoWorld('9.2');
+  const cluster = demoWorld();
   const roles = cluster.roles?.map((role) => ({ ...role, privs: role.privs.filter((one) => one !== 'Pool.Audit') }));
   const rules = `
     @id("site.vms") @says("No VMs.") forbid (principal, action == Action::"vm.reboot", resource);

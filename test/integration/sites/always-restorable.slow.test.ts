@@ -46,7 +46,7 @@ function expectedEnd(source: Source, aim: Aim, { kind }: Guest, size: keyof type
 
 /** The share has room for a safety backup only where that must not go there, beside encrypted backups. */
 function siteWith(source: Source): WorldSpec {
-  const site = SITE_WORLDS['one-host']('9.2');
+  const site = SITE_WORLDS['one-host']();
   const disks = { content: ['images', 'rootdir'], total: 1000 * GIB };
   const place = { server: '10.0.0.8', datastore: 'main', ...(source === 'encrypted' && { 'encryption-key': '1' }) };
   return {

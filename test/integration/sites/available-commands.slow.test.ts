@@ -80,7 +80,7 @@ const SITES: Record<string, Site> = {
   'a single node without SSH access': {
     options: {
       github: true,
-      simulator: { world: homeLabWorld('9.2') },
+      simulator: { world: homeLabWorld() },
       cluster: { house: { ct: { storage: 'local-lvm', address: 'dhcp', template: 'debian-12-standard' } } },
     },
     fit: (line) =>

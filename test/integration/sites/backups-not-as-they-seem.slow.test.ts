@@ -5,7 +5,7 @@ import { letTimePass } from '../../support/fakes/small-site.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 async function openSite() {
-  const simulator = { world: structuredClone(SITE_WORLDS.homelab('9.2')), speed: 0 };
+  const simulator = { world: structuredClone(SITE_WORLDS.homelab()), speed: 0 };
   const world = await openTestWorld({ watch: true, automations: [], simulator, cluster: { house: {} } });
   const cluster = world.simulator.world;
   world.simulator.backups.addRunOfEachJob(lastNightOf(cluster));

@@ -61,7 +61,7 @@ class SharedSite extends StoryWorld {
 test.each(['one-host', 'two-nodes'] as const)(
   'a busy week beside Terraform, Veeam and a balancer raises no alert until a guest is forgotten: %s',
   async (name) => {
-    const spec = structuredClone(SITE_WORLDS[name]('9.2'));
+    const spec = structuredClone(SITE_WORLDS[name]());
     Object.assign(spec, { replication: [] });
     Object.assign(spec.backupJobs![0]!, { vmid: '102,103,104,105' });
     for (const guest of spec.guests!.filter(({ vmid }) => vmid < 102)) Object.assign(guest, { tags: 'ignore-backup' });

@@ -6,7 +6,7 @@ import { OPS, openWorld } from '../../support/fakes/bot-world.ts';
 
 let world: Awaited<ReturnType<typeof openWorld>>;
 beforeAll(async () => {
-  const lab = homeLabWorld('9.2');
+  const lab = homeLabWorld();
   const guests = lab.guests!.map((guest, index) => (index === 0 ? { ...guest, name: hostname() } : guest));
   world = await openWorld({
     automations: [],

@@ -122,7 +122,7 @@ const PATIENCE = { timeout: 30_000 };
 async function openSite(chat: Workplace, world?: SimulatorOptions['world']) {
   const place = openTempFolder().folder;
   const ssh = { programSha256: nodeProgramSha256() };
-  const simulator = await startSimulator({ pve: '9.2', taskMs: 20, ownAddresses: true, ssh, ...(world && { world }) });
+  const simulator = await startSimulator({ taskMs: 20, ownAddresses: true, ssh, ...(world && { world }) });
   onTestFinished(() => simulator.close());
   const github = await githubPlatform(() => Date.now());
   onTestFinished(() => github.close());
@@ -246,7 +246,7 @@ test.each([
 
 test('after init, a rollback, a log, SSH access to a VM and a drain need no second visit as root', async () => {
   const chat = await openSlack();
-  const { simulator, folder, login, startInit } = await openSite(chat, SITE_WORLDS['two-nodes']('9.2'));
+  const { simulator, folder, login, startInit } = await openSite(chat, SITE_WORLDS['two-nodes']());
   const { screen, carryOut } = watchChat(chat, simulator);
   const { state } = simulator.world;
   state.guests.get(102)!.config['ide2'] = 'local:iso/installer.iso,media=cdrom';

@@ -27,16 +27,16 @@ interface Site {
 }
 
 function threeWithHa(): WorldSpec {
-  const two = SITE_WORLDS['two-nodes']('9.2');
+  const two = SITE_WORLDS['two-nodes']();
   const third = { ...two.nodes[1]!, name: 'pve3', ip: '192.168.1.13' };
   const ha = ['vm:100', 'ct:104'].map((sid) => ({ sid, state: 'started' as const }));
   return { ...two, nodes: [...two.nodes, third], ha };
 }
 
-const ONE_HOST: Site = { spec: SITE_WORLDS.homelab('9.2'), log: 'lvm-grub-leaks' };
-const TWO_NODES: Site = { spec: SITE_WORLDS['two-nodes']('9.2'), log: 'zfs-three-disks', hasBootPartitions: true };
+const ONE_HOST: Site = { spec: SITE_WORLDS.homelab(), log: 'lvm-grub-leaks' };
+const TWO_NODES: Site = { spec: SITE_WORLDS['two-nodes'](), log: 'zfs-three-disks', hasBootPartitions: true };
 const WITH_HA: Site = { spec: threeWithHa(), log: 'zfs-mirror-8.4', hasBootPartitions: true };
-const WITH_CEPH: Site = { spec: SITE_WORLDS.company('9.2'), log: 'intel-microcode' };
+const WITH_CEPH: Site = { spec: SITE_WORLDS.company(), log: 'intel-microcode' };
 
 const CATCHING_UP = 8 * MINUTE;
 const PARTITIONS = ['AAAA-0001', 'AAAA-0002', 'AAAA-0003'];
@@ -53,7 +53,7 @@ class UpdateWorld extends StoryWorld {
     const clock = new ManualClock(BEGINNING);
     const ssh = { programSha256: nodeProgramSha256() };
     const spec = { ...structuredClone(site.spec), backupJobs: [] };
-    const simulator = await startSimulator({ pve: '9.2', world: spec, clock, speed: 1, taskMs: 8000, ssh });
+    const simulator = await startSimulator({ world: spec, clock, speed: 1, taskMs: 8000, ssh });
     const pager = await listen(({ body }) => {
       world.pages.push(String(body));
       return { status: 200, json: {} };

@@ -11,7 +11,7 @@ import { openTestWorld } from '../../support/fakes/test-world.ts';
 const [NODE, STORAGE] = ['pve', 'local-lvm'];
 
 async function openSite(type: 'lvm' | 'nfs') {
-  const spec = structuredClone(SITE_WORLDS.homelab('9.2'));
+  const spec = structuredClone(SITE_WORLDS.homelab());
   Object.assign(spec.storages.find(({ id }) => id === STORAGE)!, { type, shared: true, hasThinPool: undefined });
   const simulator = { world: spec, speed: 0 };
   const world = await openTestWorld({ ssh: true, watch: true, automations: [], simulator, cluster: { house: {} } });

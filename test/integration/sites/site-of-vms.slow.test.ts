@@ -10,7 +10,7 @@ const ISO = 'local:iso/installer.iso';
 
 /** The VMs are on `tank` of pve2, and replicated. The only container was made for the bot, with Proxmox's defaults. */
 function siteOfVms(): WorldSpec {
-  const { guests = [], storages, templates = [], ...site } = SITE_WORLDS['two-nodes']('9.2');
+  const { guests = [], storages, templates = [], ...site } = SITE_WORLDS['two-nodes']();
   const vms = guests.filter(({ kind }) => kind === 'qemu').map((vm) => ({ ...vm, node: 'pve2', storage: 'tank' }));
   vms[1]!.config!['ide2'] = `${ISO},media=cdrom`;
   return withVmImages({

@@ -21,7 +21,7 @@ const SUMMARIES = [
 ];
 
 async function openSite(type: StorageSpec['type'], ssh: boolean) {
-  const spec = structuredClone(SITE_WORLDS.homelab('9.2'));
+  const spec = structuredClone(SITE_WORLDS.homelab());
   const isThin = type === 'lvmthin';
   const settings = { type, shared: type === 'nfs' || type === 'rbd', hasThinPool: isThin || undefined };
   Object.assign(spec.storages.find(({ id }) => id === STORAGE)!, settings);

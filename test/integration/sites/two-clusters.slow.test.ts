@@ -4,7 +4,7 @@ import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 describe('a bot with two clusters', () => {
   test('answers for both where none is named, one in full at a click, and one that is off holds up nobody', async () => {
-    const other = await startSimulator({ pve: '9.2', taskMs: 20 });
+    const other = await startSimulator({ taskMs: 20 });
     let lab: Simulator | undefined = other;
     onTestFinished(() => lab?.close());
     const token = other.token('bascule@pve!operate');

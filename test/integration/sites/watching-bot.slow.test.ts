@@ -42,7 +42,7 @@ test('a resolved card offers neither a log that the token may not read, nor a ha
 });
 
 test('on one of two nodes that allow only monitoring, the bot names its node, and takes a habit from a resolved card', async () => {
-  const two = SITE_WORLDS['two-nodes']('9.2');
+  const two = SITE_WORLDS['two-nodes']();
   const own = two.guests!.find(({ node }) => node === 'pve2');
   const guests = two.guests!.map((guest) => (guest === own ? { ...guest, name: hostname() } : guest));
   const world = await openTestWorld({

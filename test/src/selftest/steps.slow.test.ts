@@ -6,7 +6,7 @@ test.each([
   ['lvmthin', 'snapshot'],
   ['dir', 'backup'],
 ] as const)('on %s a file comes back from the %s', async (type, source) => {
-  const rich = demoWorld('9.2');
+  const rich = demoWorld();
   const storages = [...rich.storages, { id: 'other', type, content: ['rootdir'] }];
   const nothing = { guests: [], replication: [], ha: [], haRules: [], backupJobs: [] };
   const world = await openSelftestWorld({

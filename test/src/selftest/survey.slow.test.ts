@@ -35,7 +35,7 @@ test('on one node without ZFS, SSH or a storage for backups, it creates and remo
 });
 
 test('it names a job that would take the container, and a right that the token lacks', async () => {
-  const rich = demoWorld('9.2');
+  const rich = demoWorld();
   const roles = rich.roles!.map((role) => ({ ...role, privs: role.privs.filter((one) => one !== 'VM.Migrate') }));
   const backupJobs = [{ id: 'everybody', storage: 'backups', schedule: '02:30', vmid: 'all' }];
   const world = await openSelftestWorld({ ssh: false, simulator: { world: { ...rich, roles, backupJobs } } });

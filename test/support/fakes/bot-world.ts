@@ -97,7 +97,7 @@ export interface World extends Readonly<Record<Name, Somebody>> {
 }
 
 export interface WorldOptions {
-  readonly pve?: '8.4' | '9.2' | '9.3';
+  readonly pve?: SimulatorOptions['pve'];
   readonly simulator?: Partial<SimulatorOptions>;
   /** A Backup Server `vault` on the bot's clock, which holds the cluster's storage `pbs`. */
   readonly backupServer?: true | Partial<BackupServerOptions>;
@@ -170,10 +170,9 @@ export interface TaskGate extends SimulatorClock {
 
 /** Opens a bot that its caller closes, such as one that several tests share. A single test uses `openTestWorld`. */
 export async function openWorld(options: WorldOptions = {}): Promise<World> {
-  const pve = options.pve ?? '9.2';
   const tasks = taskGate();
   const simulator = await startSimulator({
-    pve,
+    pve: options.pve,
     taskMs: 20,
     clock: tasks,
     pbs: options.backupServer !== undefined,

@@ -1,7 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { connectProxmox, type ProxmoxOptions } from '../../../adapters/proxmox/index.ts';
-import { ManualClock, startSimulator } from '../../../adapters/simulator/index.ts';
+import { DEFAULT_PVE, ManualClock, startSimulator } from '../../../adapters/simulator/index.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { connectDirectly } from './direct-reads.ts';
 
@@ -10,7 +10,7 @@ const HANGING = '/nodes/ovh1/storage';
 
 describe.each(['directly', 'on the wire'])('reads that are made %s', (way) => {
   async function open(more: Partial<ProxmoxOptions> = {}, authDelayMs = 0) {
-    const simulator = await startSimulator({ pve: '9.2', speed: 0, authDelayMs, clock: new ManualClock(Date.now()) });
+    const simulator = await startSimulator({ speed: 0, authDelayMs, clock: new ManualClock(Date.now()) });
     simulator.switchStorage('local', false, 'hang');
     const options = {
       name: 'off',
@@ -36,7 +36,11 @@ describe.each(['directly', 'on the wire'])('reads that are made %s', (way) => {
     subscribe('undici:client:connected', count);
     onTestFinished(() => void unsubscribe('undici:client:connected', count));
 
-    expect(await cluster.observe('/version')).toMatchObject({ status: 200, via: 'ovh1', data: { release: '9.2' } });
+    expect(await cluster.observe('/version')).toMatchObject({
+      status: 200,
+      via: 'ovh1',
+      data: { release: DEFAULT_PVE },
+    });
     simulator.withdrawToken('bascule@pve!operate');
     expect(await cluster.observe('/version')).toMatchObject({ status: 401 });
 

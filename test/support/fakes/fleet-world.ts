@@ -75,7 +75,6 @@ export function openFleetWorld(options: FleetWorldOptions) {
   const start = (clock: ManualClock) =>
     startFleet({
       pbsTokenLines: PBS_TOKEN_LINES,
-      pve: '9.2',
       speed: 1,
       taskMs: 20_000,
       nights: 3,

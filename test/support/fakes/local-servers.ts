@@ -7,7 +7,7 @@ import { type FakeSlack, startSlack } from '../../support/platforms/slack.ts';
 
 /** Starts a cluster that ends with the test. */
 export async function openSimulator(options: Partial<Parameters<typeof startSimulator>[0]> = {}): Promise<Simulator> {
-  const simulator = await startSimulator({ pve: '9.2', ...options });
+  const simulator = await startSimulator({ ...options });
   onTestFinished(() => simulator.close());
   return simulator;
 }

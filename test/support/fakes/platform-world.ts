@@ -55,7 +55,7 @@ export async function openPlatformWorld(
 ): Promise<PlatformWorld> {
   const logged: string[] = [];
   const wire = await PLATFORMS[name]!();
-  const simulator = await startSimulator({ pve: '9.2', taskMs: 20 });
+  const simulator = await startSimulator({ taskMs: 20 });
   const { driver, ids } = wire;
   const { platform } = driver.chat;
   const config = configSchema.parse({

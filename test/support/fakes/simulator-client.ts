@@ -36,7 +36,7 @@ export async function until<T>(look: () => T | undefined | false | Promise<T | u
 }
 
 export async function startClient(options: Partial<SimulatorOptions> = {}): Promise<Client> {
-  const simulator = await startSimulator({ pve: '9.2', taskMs: 8, speed: 0, ...options });
+  const simulator = await startSimulator({ taskMs: 8, speed: 0, ...options });
   return clientOf(simulator);
 }
 

@@ -34,7 +34,7 @@ export async function openSmallSite(
     discord,
     shortMenu: true,
     automations: [],
-    simulator: { ...site.simulate('9.2'), speed: 0, ...simulator },
+    simulator: { ...site.simulate(), speed: 0, ...simulator },
     cluster: { ...site.cluster, alerts, channels: undefined },
     config: { ...site.settings, people, slack: undefined },
   });

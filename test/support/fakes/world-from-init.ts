@@ -45,9 +45,8 @@ export async function openWorldFromInit(site: SimulatedSiteName | WorldSpec, fla
     boot = { at: now() + toMs(2 * MINUTE), run };
     return () => undefined;
   };
-  const world = typeof site === 'string' ? SITE_WORLDS[site]('9.2') : site;
+  const world = typeof site === 'string' ? SITE_WORLDS[site]() : site;
   const simulator = await startSimulator({
-    pve: '9.2',
     world,
     taskMs: TASK_MS,
     speed: 0,

@@ -1,3 +1,6 @@
+import type { SimulatedPveVersion } from '../../../adapters/simulator/cluster/types.ts';
+import { DEFAULT_PVE } from '../../../adapters/simulator/cluster/versions.ts';
+
 /** `npm run test:all` goes through every case of a sweep. CI and the other scripts take a sample. */
 export const IS_FULL_RUN = process.env['BASCULE_ALL'] === '1';
 
@@ -35,4 +38,4 @@ export const everyNth = <T>(n: number, cases: readonly T[]): readonly T[] =>
   IS_FULL_RUN ? cases : cases.filter((_, index) => index % n === SEED % Math.min(n, cases.length));
 
 /** Long stories run on these versions of Proxmox VE. A test of what differs between the two names both itself. */
-export const PVE_VERSIONS: readonly ('8.4' | '9.2')[] = IS_FULL_RUN ? ['8.4', '9.2'] : ['9.2'];
+export const PVE_VERSIONS: readonly SimulatedPveVersion[] = IS_FULL_RUN ? ['8.4', DEFAULT_PVE] : [DEFAULT_PVE];

@@ -63,7 +63,7 @@ async function putUsedStore(): Promise<string> {
 }
 
 test('after init --service the bot answers in Slack, reaches its node, is backed up from any folder, and stops in good order', async () => {
-  const simulator = await startSimulator({ pve: '9.2', speed: 0 });
+  const simulator = await startSimulator({ speed: 0 });
   onTestFinished(() => simulator.close());
   const slack = await startSlack();
   onTestFinished(() => slack.stop());

@@ -1,10 +1,11 @@
 import { demoWorld } from '../../../adapters/simulator/cluster/demo-world.ts';
 import type { SimulatedPveVersion, StorageSpec, WorldSpec } from '../../../adapters/simulator/cluster/types.ts';
+import { DEFAULT_PVE } from '../../../adapters/simulator/index.ts';
 import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 import { machine, NODE } from './machine.ts';
 
 /** The simulated cluster has the machine's second pool. Its CT 103 and 104 lie on the machine's node. */
-export function clusterAroundMachine(pve: SimulatedPveVersion = '9.2'): WorldSpec {
+export function clusterAroundMachine(pve: SimulatedPveVersion = DEFAULT_PVE): WorldSpec {
   const demo = demoWorld(pve);
   const tank: StorageSpec = { id: 'tank', type: 'zfspool', content: ['images', 'rootdir'], nodes: [NODE] };
   return { ...demo, storages: [...demo.storages, tank] };

@@ -71,7 +71,7 @@ function installProgram(): void {
 export async function buildEnvironment(folder: string) {
   if (process.pid !== 1) throw new Error('the stage changes /etc, so it must be started by unshare');
   here(`ip link set lo up; mount -t tmpfs -o mode=755 none ${folder}`);
-  const lab = homeLabWorld('9.2');
+  const lab = homeLabWorld();
   const withoutBascule = { users: [], roles: [], tokens: [], acl: [] };
   const world = {
     ...lab,
@@ -79,7 +79,7 @@ export async function buildEnvironment(folder: string) {
     cluster: 'lab',
     nodes: [...lab.nodes, { ...lab.nodes[0]!, name: 'pve2' }],
   };
-  const simulator = await startSimulator({ pve: '9.2', world, ownAddresses: true, port: 8006 });
+  const simulator = await startSimulator({ world, ownAddresses: true, port: 8006 });
   // A node reads its own certificate at localhost.
   createServer((socket) => {
     const api = connect(8006, '127.0.0.11').on('error', () => socket.destroy());

@@ -22,7 +22,7 @@ describe('creating a container', () => {
 
   test('the configuration is only a lock at first, then whole without lock while the task still runs, then the task is OK', async () => {
     const clock = new ManualClock();
-    const client = await openTestClient({ clock, taskMs: 1000 });
+    const client = await openTestClient({ pve: '9.2', clock, taskMs: 1000 });
     const { data: upid } = await client.call('POST', '/nodes/ovh1/lxc', container(130, { tags: 'B;a' }));
     expect(upid).toMatch(/^UPID:ovh1:[0-9A-F]{8}:[0-9A-F]{8}:[0-9A-F]{8}:vzcreate:130:bascule@pve!operate:$/);
     expect((await client.call('GET', '/nodes/ovh1/lxc/130/config')).data).toEqual({

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { SimulatedPveVersion } from '../../../../adapters/simulator/index.ts';
+import { DEFAULT_PVE, type SimulatedPveVersion } from '../../../../adapters/simulator/index.ts';
 import { type Client, openTestClient } from '../../../support/fakes/simulator-client.ts';
 
 /** Snapshots of the simulated cluster, where they differ from a simple list: locks, order, ZFS and replication. */
@@ -11,7 +11,7 @@ const make = (name: string, path = HOME) => client.call('POST', path, { snapname
 const ends = async (answer: Promise<{ data: string }>) => client.ended((await answer).data);
 const rows = async (path = HOME) => (await client.call('GET', path)).data as { name: string; snapstate?: string }[];
 
-describe.each<SimulatedPveVersion>(['8.4', '9.2'])('on %s', (pve) => {
+describe.each<SimulatedPveVersion>(['8.4', DEFAULT_PVE])('on %s', (pve) => {
   test('a second of the same name fails in its task, and a list ends in where the guest is', async () => {
     client = await openTestClient({ pve });
     expect(await ends(make('v1'))).toBe('OK');

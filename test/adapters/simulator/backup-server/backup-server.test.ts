@@ -38,7 +38,7 @@ let connection: PbsConnection;
 
 beforeEach(async () => {
   const clock = new ManualClock(Date.parse('2027-01-05T12:00:00Z'));
-  simulator = await startSimulator({ pve: '9.2', clock, speed: 0 });
+  simulator = await startSimulator({ clock, speed: 0 });
   const datastores = ['main', 'mirror-2', 'small'];
   server = await startBackupServer({ clock, datastores, tokenLines: RELEASED_PBS_TOKEN_LINES });
   for (const [id, namespace] of Object.entries({ pbs: 'off', lab: 'lab-1', top: '' })) {

@@ -11,7 +11,7 @@ const jobs = [{ id: 'nightly', storage: 'backups', schedule: '02:30', vmid: '101
 
 async function opened(start: string, zone = 'Europe/Paris') {
   const clock = new ManualClock(Date.parse(start));
-  const world = { ...demoWorld('9.2'), backupJobs: jobs, zone };
+  const world = { ...demoWorld(), backupJobs: jobs, zone };
   client = await openTestClient({ clock, world, speed: 1, taskMs: 1000 });
   const { simulator } = client;
   const tasks = (node: string) =>

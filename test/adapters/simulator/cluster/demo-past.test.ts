@@ -13,7 +13,7 @@ let client: Client;
 
 describe('GitHub', () => {
   const open = async (): Promise<{ github: GithubClient; there: Simulator['github'] }> => {
-    const simulator = await startSimulator({ pve: '9.2', speed: 0, github: true });
+    const simulator = await startSimulator({ speed: 0, github: true });
     onTestFinished(() => simulator.close());
     const stored = new Map<string, string>();
     const github = openGithub({
@@ -143,7 +143,6 @@ describe('a backup server', () => {
 
 test('a past is snapshots that the GUI hides and accounts that somebody made by hand', async () => {
   const simulator = await startSimulator({
-    pve: '9.2',
     speed: 0,
     past: true,
     github: true,
@@ -172,7 +171,7 @@ test('a past is snapshots that the GUI hides and accounts that somebody made by 
 });
 
 test('a past is a month of backups too, with nights that went wrong, and none for who is in no job', async () => {
-  const simulator = await startSimulator({ pve: '9.2', speed: 0 });
+  const simulator = await startSimulator({ speed: 0 });
   onTestFinished(() => simulator.close());
   const { guests } = pastBackupNights(simulator.world, 'UTC');
   expect(guests[117]).toMatch(/^f+xf+xxxf+ $/);

@@ -7,7 +7,7 @@ test.each([
   ['has not begun its work', { delayMs: 1500 }],
 ])('a task that is to hang ends well if it is mended when it %s', async (_when, fault) => {
   const clock = new ManualClock(Date.UTC(2027, 0, 15));
-  const simulator = await startSimulator({ pve: '9.2', clock, speed: 0, taskMs: 10 });
+  const simulator = await startSimulator({ clock, speed: 0, taskMs: 10 });
   onTestFinished(() => simulator.close());
   const { tasks, faults } = simulator;
   simulator.onTask({ type: 'vzdump' }, { hang: true, ...fault });

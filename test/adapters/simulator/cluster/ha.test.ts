@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { ManualClock, type SimulatedPveVersion } from '../../../../adapters/simulator/index.ts';
+import { DEFAULT_PVE, ManualClock, type SimulatedPveVersion } from '../../../../adapters/simulator/index.ts';
 import { shapeProblems } from '../../../contract/proxmox/shape.ts';
 import { type Answer, type Client, openTestClient } from '../../../support/fakes/simulator-client.ts';
 
@@ -11,7 +11,7 @@ type Row = Answer['data'];
 let client: Client;
 let clock: ManualClock;
 
-async function open(pve: SimulatedPveVersion = '9.2') {
+async function open(pve: SimulatedPveVersion = DEFAULT_PVE) {
   clock = new ManualClock();
   client = await openTestClient({ pve, clock, taskMs: 1000, speed: 1 });
   const { simulator } = client;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { buildWorld } from '../../../../adapters/simulator/cluster/build-world.ts';
 import type { StorageSpec } from '../../../../adapters/simulator/cluster/types.ts';
-import { ManualClock, SITE_WORLDS } from '../../../../adapters/simulator/index.ts';
+import { DEFAULT_PVE, ManualClock, SITE_WORLDS } from '../../../../adapters/simulator/index.ts';
 
 /** A directory and thick LVM were recorded with Linux 7.2.7, LVM 2.03.31 and pve-storage 9.1.7. */
 
@@ -13,10 +13,10 @@ test.each<[StorageSpec['type'], number | 'away', number, string[]]>([
   ['lvm', 100, 75, []],
   ['zfspool', 100, 75, []],
 ])('%s that is %s for %i s leaves %j read-only until a restart', async (type, fault, seconds, disks) => {
-  const spec = structuredClone(SITE_WORLDS.homelab('9.2'));
+  const spec = structuredClone(SITE_WORLDS.homelab());
   Object.assign(spec.storages.find(({ id }) => id === 'local-lvm')!, { type, hasThinPool: undefined });
   const clock = new ManualClock(Date.UTC(2027, 0, 13));
-  const world = buildWorld(spec, '9.2', clock);
+  const world = buildWorld(spec, DEFAULT_PVE, clock);
   const [storage, container] = [world.state.storages.get('local-lvm')!, world.guest(100)!];
   const setOffline = (offline: boolean) =>
     world.readOnlyDisks.change(storage, () => Object.assign(storage, { offline }));

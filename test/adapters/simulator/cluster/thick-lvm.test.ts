@@ -12,7 +12,7 @@ async function open(
   storage: Pick<StorageSpec, 'type' | 'place'>,
   guest: Partial<GuestSpec> = { kind: 'qemu', format: 'qcow2' },
 ) {
-  const spec = demoWorld('9.2');
+  const spec = demoWorld();
   spec.storages!.push({ id: 'san', content: ['images', 'rootdir'], shared: true, total: 500 * GIB, ...storage });
   spec.guests!.push({ vmid: 300, node: 'ovh1', name: 'erp', storage: 'san', disk: 200, running: false, ...guest });
   const client = await openTestClient({ world: spec });

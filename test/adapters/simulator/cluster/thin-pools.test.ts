@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { buildWorld } from '../../../../adapters/simulator/cluster/build-world.ts';
-import { ManualClock, SITE_WORLDS } from '../../../../adapters/simulator/index.ts';
+import { DEFAULT_PVE, ManualClock, SITE_WORLDS } from '../../../../adapters/simulator/index.ts';
 
 /** The expected values are those of a real pool with LVM 2.03.31 and pve-storage 9.1.7. */
 
 function openHost() {
   const clock = new ManualClock(Date.UTC(2027, 0, 13));
-  const world = buildWorld(SITE_WORLDS.homelab('9.2'), '9.2', clock);
+  const world = buildWorld(SITE_WORLDS.homelab(), DEFAULT_PVE, clock);
   return { clock, world, pools: world.thinPools, storage: world.state.storages.get('local-lvm')! };
 }
 

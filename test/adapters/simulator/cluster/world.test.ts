@@ -6,7 +6,7 @@ import { type Answer, openTestClient } from '../../../support/fakes/simulator-cl
 
 async function open() {
   const clock = new ManualClock();
-  const client = await openTestClient({ pve: '9.2', clock, taskMs: 1000, speed: 1 });
+  const client = await openTestClient({ clock, taskMs: 1000, speed: 1 });
   const find = async (path: string, id: string) =>
     (await client.call('GET', path)).data.find((row: Answer['data']) => (row.id ?? row.name) === id);
   return { clock, world: client.simulator.world, find };

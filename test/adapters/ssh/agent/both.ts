@@ -69,7 +69,6 @@ export function eachTestHasBoth(): void {
   useRealTime();
   beforeEach(async () => {
     simulator = await startSimulator({
-      pve: '9.2',
       world: spec,
       speed: 0,
       ssh: { programSha256: nodeProgramSha256() },

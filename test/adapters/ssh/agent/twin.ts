@@ -20,7 +20,6 @@ const blurred = (value: unknown, fields: readonly string[]): unknown =>
 export async function openTwin(...guests: (Partial<GuestSpec> & { vmid: number })[]) {
   const clock = new ManualClock();
   const simulator = await startSimulator({
-    pve: '9.2',
     speed: 0,
     clock,
     ssh: { programSha256: nodeProgramSha256() },

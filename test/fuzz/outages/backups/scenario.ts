@@ -1,4 +1,4 @@
-import { basculeRights, type WorldSpec } from '../../../../adapters/simulator/index.ts';
+import { basculeRights, DEFAULT_PVE, type WorldSpec } from '../../../../adapters/simulator/index.ts';
 import { GIB } from '../../../../src/core/basics/byte-units.ts';
 import { SeededRandom } from '../../requests/seeded-random.ts';
 
@@ -49,7 +49,7 @@ export function scenarioOf(seed: number) {
     hindrance: HINDRANCES[seed % HINDRANCES.length]!,
     /** This disk of the VM has `backup=0` after the first night. */
     excludedDisk: ({ 0: 'scsi0', 4: 'scsi1' } as Record<number, 'scsi0' | 'scsi1' | undefined>)[seed % 7],
-    pve: random.pick(['8.4', '9.2'] as const),
+    pve: random.pick(['8.4', DEFAULT_PVE] as const),
     token: random.pick(['current', 'released'] as const),
     onlyWatches: random.chance(0.2),
     hasWebhooks: random.chance(0.5),

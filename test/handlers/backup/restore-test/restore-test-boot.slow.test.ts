@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_PVE } from '../../../../adapters/simulator/index.ts';
 import { backupTests } from '../../../../handlers/schedules/backup-tests.ts';
 import { loadReadResults } from '../../../../src/core/backups/read-results.ts';
 import { OPS, type World } from '../../../support/fakes/bot-world.ts';
@@ -22,7 +23,7 @@ async function answerTo(world: World, line: string, words: string) {
 }
 
 test.each([
-  ['9.2', false],
+  [DEFAULT_PVE, false],
   ['8.4', true],
 ] as const)('on Proxmox VE %s, a VM passes once the agent of its copy has answered', async (pve, ssh) => {
   const world = await openSite([vm(100, 'erp')], { pve, ssh });

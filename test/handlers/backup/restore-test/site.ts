@@ -1,6 +1,7 @@
 import { homeLabWorld } from '../../../../adapters/simulator/cluster/site-worlds.ts';
 import type { SimulatedGuest } from '../../../../adapters/simulator/cluster/state.ts';
 import type { GuestSpec, WorldSpec } from '../../../../adapters/simulator/cluster/types.ts';
+import { DEFAULT_PVE } from '../../../../adapters/simulator/index.ts';
 import { backupTests } from '../../../../handlers/schedules/backup-tests.ts';
 import { GIB } from '../../../../src/core/basics/byte-units.ts';
 import { RUNNABLE_STATES } from '../../../../src/core/plans/request.ts';
@@ -26,7 +27,7 @@ export const vm = (vmid: number, name: string, config: GuestSpec['config'] = { a
 
 /** One host whose guests have a backup on a Backup Server that is not under `pbs:`. Their agents have answered. */
 export async function openSite(guests: GuestSpec[], options: WorldOptions = {}): Promise<World> {
-  const home = homeLabWorld(options.pve ?? '9.2');
+  const home = homeLabWorld(options.pve ?? DEFAULT_PVE);
   const place = { server: '127.0.0.8', datastore: 'main', username: 'pve@pbs' };
   const spec: WorldSpec = {
     ...home,

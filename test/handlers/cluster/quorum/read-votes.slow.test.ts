@@ -7,7 +7,7 @@ import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 /** Two nodes with a QDevice, and one guest under HA on pve2. Container 105 on pve1 has the address 192.168.1.53. */
 function openPair(options: WorldOptions, qdevice: QdeviceSpec = { host: '192.168.1.9:5403' }) {
-  const { world } = DEMO_SITES['two-nodes'].simulate('9.2');
+  const { world } = DEMO_SITES['two-nodes'].simulate();
   const net0 = 'name=eth0,bridge=vmbr0,hwaddr=BC:24:11:00:00:53,ip=192.168.1.53/24,type=veth';
   const guests = world!.guests!.map((one) => (one.vmid === 105 ? { ...one, config: { ...one.config, net0 } } : one));
   const pair = { ...world!, guests, qdevice, ha: [{ sid: 'vm:101' }] };

@@ -18,7 +18,7 @@ export const JUMP = { jump: { node: 'ovh1', host: 'gate.example.org' } };
 
 /** Two nodes in 192.168.1.0/24, as .2 and .3. DHCP answers there and in VLAN 20, and nothing in VLAN 30. */
 export async function openLab(house: object, more: Partial<WorldSpec> = {}, options: WorldOptions = {}) {
-  const demo = demoWorld('9.2');
+  const demo = demoWorld();
   const spec: WorldSpec = {
     ...demo,
     nodes: ['ovh1', 'ovh2'].map((name, index) => ({

@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_PVE } from '../../../../adapters/simulator/index.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 describe('a template that is downloaded for a new container', () => {
   const create = 'ct create hostname:hello node:ovh1 template:ubuntu replicate:no start:no';
 
-  test.each(['8.4', '9.2'] as const)('the container is made of what was downloaded (PVE %s)', async (pve) => {
+  test.each(['8.4', DEFAULT_PVE] as const)('the container is made of what was downloaded (PVE %s)', async (pve) => {
     const world = await openTestWorld({ pve });
     await world.oscar.says(create);
     await world.oscar.reads(

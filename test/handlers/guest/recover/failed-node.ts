@@ -27,7 +27,7 @@ export async function openPair(guests: GuestSpec[], options: WorldOptions = {}, 
 
 export function openUnpolledPair(guests: GuestSpec[], options: WorldOptions = {}, spec: Partial<WorldSpec> = {}) {
   const replication = guests.map(({ vmid }) => ({ id: `${vmid}-0`, target: 'pve1', schedule: '*/1' }));
-  const site = { ...SITE_WORLDS['two-nodes']('9.2'), ...basculeRights('9.2'), guests, replication, backupJobs: [] };
+  const site = { ...SITE_WORLDS['two-nodes'](), ...basculeRights(), guests, replication, backupJobs: [] };
   const simulator = { world: { ...site, ...spec }, ownAddresses: true, speed: 0 };
   return openTestWorld({ ssh: true, automations: [], simulator, ...options });
 }

@@ -19,7 +19,7 @@ const backUp = (world: World, vmid: number, hoursAgo: number) =>
 
 /** 101 has a replica, and the others have a backup that is five hours old. Then pve2 dies. */
 async function loseNodeWith(guests: GuestSpec[], options: WorldOptions = {}, before?: (world: World) => void) {
-  const { storages } = SITE_WORLDS['two-nodes']('9.2');
+  const { storages } = SITE_WORLDS['two-nodes']();
   const replication = guests.some(({ vmid }) => vmid === 101) ? [{ id: '101-0', target: 'pve1', schedule: '*/1' }] : [];
   const world = await openPair(guests, options, { replication, storages });
   for (const { vmid } of guests) if (vmid !== 101) backUp(world, vmid, 5);

@@ -121,7 +121,7 @@ test('two guests of the node with the same address are a danger of the plan', as
 });
 
 test('on shared storage the guests are spread by memory, and those of HA are left to HA', async () => {
-  const company = SITE_WORLDS['company']('9.2');
+  const company = SITE_WORLDS['company']();
   const large = { storage: 'ceph-vm', config: { memory: 150 * 1024 } };
   const guests = [vm(101, large), vm(102, large), vm(103, { storage: 'ceph-vm' })];
   const spec = { ...company, guests, replication: [], ha: [{ sid: 'vm:103' }], haRules: [], backupJobs: [] };
@@ -180,7 +180,7 @@ test('a hidden guest is neither started nor named with the guests of its node', 
 });
 
 test('a proof holds for one node, and the guests of another silent one may still have an address', async () => {
-  const company = SITE_WORLDS.company('9.2');
+  const company = SITE_WORLDS.company();
   const nodes = [...company.nodes, { name: 'pve4' }, { name: 'pve5' }];
   const shared = { storage: 'ceph-vm' };
   const guests = [vm(101, shared), vm(102, shared), vm(103, { ...shared, node: 'pve3' })];

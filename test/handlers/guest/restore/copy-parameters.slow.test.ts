@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
+import { DEFAULT_PVE } from '../../../../adapters/simulator/index.ts';
 import { goldenPlan, planOf } from '../../../support/commands/call-command.ts';
 import { GIB } from '../../../support/commands/fake-cluster-reader.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { makeBackup } from '../../backup/backups-world.ts';
 import { backedUp, backedUpVm, NEWEST, restoring, sent, VOLID } from './sample-backups.ts';
 
-test.each(['8.4', '9.2'] as const)(
+test.each(['8.4', DEFAULT_PVE] as const)(
   'ct restore makes a stopped, disconnected copy with a new number and address (Proxmox VE %s)',
   async (pve) => {
     const world = await openTestWorld({ pve });
@@ -49,7 +50,7 @@ test('what the backup does not hold is said, and folders of the node are left ou
   expect(plan.intent).toMatchObject({ empty: ['mp0 /srv'], folders: ['mp1 /nas'] });
 });
 
-test.each(['8.4', '9.2'] as const)(
+test.each(['8.4', DEFAULT_PVE] as const)(
   'vm restore starts a copy without network, on request (Proxmox VE %s)',
   async (pve) => {
     const world = await openTestWorld({ pve });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_PVE } from '../../../../adapters/simulator/index.ts';
 import type { World, WorldOptions } from '../../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { openTempFolder } from '../../../support/temp-folder.ts';
@@ -37,8 +38,8 @@ describe('restore in place', () => {
 
   test.each([
     ['8.4', 110],
-    ['9.2', 110],
-    ['9.2', 200],
+    [DEFAULT_PVE, 110],
+    [DEFAULT_PVE, 200],
   ] as const)(
     'overwrite:yes makes a protected backup, then restores the old settings (Proxmox VE %s, guest %s)',
     async (pve, vmid) => {

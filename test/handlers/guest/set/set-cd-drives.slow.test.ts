@@ -68,7 +68,7 @@ test('no line takes out a disk or a cloud-init drive, inserts a missing image, o
 });
 
 test('a token of an earlier release is told how to get the right, and still changes other settings', async () => {
-  const spec = demoWorld('9.2');
+  const spec = demoWorld();
   const roles = spec.roles!.map((role) => ({ ...role, privs: role.privs.filter((one) => one !== 'VM.Config.CDROM') }));
   const world = await openTestWorld({ simulator: { world: { ...spec, roles } } });
   world.guest(200)!.config.sata2 = INSTALLER;
@@ -117,7 +117,7 @@ test('a drain that only the CD of a guest under HA blocks offers to take it out,
 });
 
 test('an update that a CD blocks offers to take it out, and so does the list of HA', async () => {
-  const spec = demoWorld('9.2');
+  const spec = demoWorld();
   const ha = [{ sid: 'vm:200' }];
   const world = await openTestWorld({ ssh: true, simulator: { world: { ...spec, ha, haRules: [] } } });
   const vm = world.guest(200)!;

@@ -161,7 +161,7 @@ test('a guest that is started in the last moment goes down with its node, and th
 });
 
 test('the only node of all can be shut down, and the card says only that it no longer answers', async () => {
-  const spec = demoWorld('9.2');
+  const spec = demoWorld();
   const alone = { ...spec, nodes: spec.nodes.slice(0, 1), guests: [], replication: [], ha: [], haRules: [] };
   const { cluster: _, ...standalone } = { ...alone, backupJobs: [] };
   const world = await openTestWorld({ simulator: { world: standalone } });

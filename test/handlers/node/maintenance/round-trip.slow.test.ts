@@ -3,7 +3,7 @@ import { demoWorld } from '../../../../adapters/simulator/cluster/demo-world.ts'
 import { approve, NO_JOBS, openNodes, places, reboots, returnByButton } from '../maintenance-world.ts';
 
 function openTwoNodes() {
-  const spec = demoWorld('9.2');
+  const spec = demoWorld();
   const guests = spec.guests?.filter(({ vmid }) => vmid === 101 || vmid === 102);
   const pair = { ...spec, nodes: spec.nodes.slice(0, 2), guests, ...NO_JOBS };
   return openNodes({ simulator: { world: pair } });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { demoWorld } from '../../../../adapters/simulator/index.ts';
+import { DEFAULT_PVE, demoWorld, type SimulatedPveVersion } from '../../../../adapters/simulator/index.ts';
 import { DEMO_SITES } from '../../../../src/cli/demo-sites.ts';
 import { OPS, type World, type WorldOptions } from '../../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
@@ -33,7 +33,7 @@ async function twoNodes(more: WorldOptions = {}): Promise<World> {
   const site = DEMO_SITES['two-nodes'];
   const world = await openTestWorld({
     ssh: true,
-    simulator: { ...site.simulate('9.2'), speed: 0 },
+    simulator: { ...site.simulate(), speed: 0 },
     cluster: { ...site.cluster, alerts: [{ slack: OPS }] },
     ...more,
   });
@@ -211,7 +211,7 @@ test('the return is not green while a guest stays away that the person may not s
 const LOOSE_RULE = { strict: false };
 
 /** HA has started 103 and 104 on ovh3, their lost changes were kept, and ovh2 is back. */
-async function afterFailover(pve: '8.4' | '9.2', more: WorldOptions = {}, rule = {}): Promise<World> {
+async function afterFailover(pve: SimulatedPveVersion, more: WorldOptions = {}, rule = {}): Promise<World> {
   const demo = demoWorld(pve);
   const cluster = {
     ...demo,
@@ -228,7 +228,7 @@ async function afterFailover(pve: '8.4' | '9.2', more: WorldOptions = {}, rule =
     cluster: { alerts: [{ slack: OPS }] },
     ...more,
   });
-  if (pve === '9.2') world.simulator.switchBalancer(true);
+  if (pve !== '8.4') world.simulator.switchBalancer(true);
   await passes(world, 180);
   await world.simulator.unplug('ovh2');
   await passes(world, 300, { step: 30 });
@@ -241,7 +241,7 @@ async function afterFailover(pve: '8.4' | '9.2', more: WorldOptions = {}, rule =
   return world;
 }
 
-test.for(['8.4', '9.2'] as const)('on %s, the return restores what was switched off in HA', async (pve) => {
+test.for(['8.4', DEFAULT_PVE] as const)('on %s, the return restores what was switched off in HA', async (pve) => {
   const world = await afterFailover(pve);
   await world.oscar.clicks('Return ovh2 to normal', 'Left to do');
   await world.nina.clicks('Approve', 'Deletes the lost changes of 103 nutrition, 104 mongodb.');
@@ -256,15 +256,18 @@ test.for(['8.4', '9.2'] as const)('on %s, the return restores what was switched 
   ).toEqual([[]]);
 });
 
-test.for(['8.4', '9.2'] as const)('on %s, one approval is enough under an HA rule that is not strict', async (pve) => {
-  const world = await afterFailover(pve, {}, LOOSE_RULE);
-  await world.oscar.says('node return ovh2');
-  await world.nina.clicks('Approve', 'ovh2 to normal');
-  expect(await runEnds(world)).toBe('done');
-  expect([103, 104].map((vmid) => world.guest(vmid)?.node)).toEqual(['ovh2', 'ovh2']);
-  await passes(world, 180);
-  await world.oscar.reads('Resolved: ', 'after the outage of ovh2');
-});
+test.for(['8.4', DEFAULT_PVE] as const)(
+  'on %s, one approval is enough under an HA rule that is not strict',
+  async (pve) => {
+    const world = await afterFailover(pve, {}, LOOSE_RULE);
+    await world.oscar.says('node return ovh2');
+    await world.nina.clicks('Approve', 'ovh2 to normal');
+    expect(await runEnds(world)).toBe('done');
+    expect([103, 104].map((vmid) => world.guest(vmid)?.node)).toEqual(['ovh2', 'ovh2']);
+    await passes(world, 180);
+    await world.oscar.reads('Resolved: ', 'after the outage of ovh2');
+  },
+);
 
 test.for([
   ['strict', {}],
@@ -272,7 +275,7 @@ test.for([
 ] as const)(
   'under a rule that is %s, a guest whose replication fails stays with its failback off',
   async ([, rule]) => {
-    const world = await afterFailover('9.2', {}, rule);
+    const world = await afterFailover(DEFAULT_PVE, {}, rule);
     world.simulator.faults.onTask({ type: 'replication', id: '103-0' }, { fail: 'out of space' });
     await world.oscar.says('node return ovh2');
     await world.nina.clicks('Approve', 'ovh2 to normal');
@@ -284,7 +287,7 @@ test.for([
 );
 
 test('a guest that is back on its old disks gets no failback while its replication fails', async () => {
-  const world = await afterFailover('9.2');
+  const world = await afterFailover(DEFAULT_PVE);
   const cluster = world.simulator.world;
   // Root stops the guest, and moves only its configuration back.
   world.guest(103)!.running = false;
@@ -301,7 +304,7 @@ test('a guest that is back on its old disks gets no failback while its replicati
 });
 
 test('a job that is kept again after the approval is not run by the move of its guest', async () => {
-  const world = await afterFailover('9.2');
+  const world = await afterFailover(DEFAULT_PVE);
   await world.oscar.says('node return ovh2');
   await world.nina.clicks('Approve', 'ovh2 to normal');
   await expect.poll(() => isDisabled(world, '103-0')).toBe(false);
@@ -314,7 +317,7 @@ test('a job that is kept again after the approval is not run by the move of its 
 
 test('a policy against moving a guest holds for the return, and the guest can be left out', async () => {
   const policy = `@id("site.stays") forbid (principal, action == Action::"ct.migrate", resource is Guest) when { resource.vmid == 103 };`;
-  const world = await afterFailover('9.2', { config: sitePolicy(policy) });
+  const world = await afterFailover(DEFAULT_PVE, { config: sitePolicy(policy) });
   await world.oscar.says('node return ovh2');
   await world.oscar.reads('NOT ALLOWED', 'site.stays');
   await world.oscar.says('node return ovh2 except:103');

@@ -16,7 +16,7 @@ const isVm = (vmid: number) => vmid % 3 === 0;
 
 /** Resolves the card and the file of the plan as Slack and Discord show them. */
 async function planInBothChats(command: string, guestCount: number) {
-  const spec = companyWorld('9.2');
+  const spec = companyWorld();
   const nodes = NODES.map((name, index) => ({ ...spec.nodes[0]!, name, ip: `10.10.0.${11 + index}` }));
   const guests = vmidsOf(guestCount).map((vmid) => {
     const kind = isVm(vmid) ? ('qemu' as const) : ('lxc' as const);

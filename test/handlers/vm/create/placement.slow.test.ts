@@ -1,18 +1,21 @@
 import { describe, expect, test } from 'vitest';
-import type { WorldSpec } from '../../../../adapters/simulator/index.ts';
+import { DEFAULT_PVE, type WorldSpec } from '../../../../adapters/simulator/index.ts';
 import { create, onSharedStorage, openWithVmSources, remains, volumesOf } from './vm-world.ts';
 
 describe('a template on a shared storage', () => {
   const LINE = 'vm create builder ovh1 image:docker storage:nas replicate:no';
 
-  test.each(['8.4', '9.2'] as const)('is cloned to another node on %s, although the answer is lost', async (pve) => {
-    const world = await openWithVmSources({ pve, change: onSharedStorage });
-    world.simulator.loseAnswer({ method: 'POST', path: /clone/ });
-    expect((await create(world, LINE)).state).toBe('done');
-    expect(world.guest(202)).toMatchObject({ node: 'ovh1', running: true, config: { ciuser: 'oscar-hub' } });
-    expect(world.guest(202)?.config['scsi0']).toContain('.qcow2');
-    expect(volumesOf(world, 202)).toHaveLength(2);
-  });
+  test.each(['8.4', DEFAULT_PVE] as const)(
+    'is cloned to another node on %s, although the answer is lost',
+    async (pve) => {
+      const world = await openWithVmSources({ pve, change: onSharedStorage });
+      world.simulator.loseAnswer({ method: 'POST', path: /clone/ });
+      expect((await create(world, LINE)).state).toBe('done');
+      expect(world.guest(202)).toMatchObject({ node: 'ovh1', running: true, config: { ciuser: 'oscar-hub' } });
+      expect(world.guest(202)?.config['scsi0']).toContain('.qcow2');
+      expect(volumesOf(world, 202)).toHaveLength(2);
+    },
+  );
 
   test.each([
     ['qmclone', 'copying'],

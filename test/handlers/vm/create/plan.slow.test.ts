@@ -10,7 +10,7 @@ test('a new VM gets the network, tags and replica of new containers', async () =
 });
 
 test('vm create refuses what cannot work before anything is sent', async () => {
-  const world = await openWithVmSources({ change: (spec) => ({ ...spec, roles: demoWorld('9.2').roles }) });
+  const world = await openWithVmSources({ change: (spec) => ({ ...spec, roles: demoWorld().roles }) });
   const refusals = {
     'vm create a ovh1': ['lacks VM.Config.HWType on /vms/202 and Sys.AccessNetwork on /nodes/ovh1', 'pveum role add'],
     'vm create b image:windows': ['no image or template windows', 'image:debian-13, image:docker'],
@@ -39,7 +39,7 @@ test('vm create refuses what cannot work before anything is sent', async () => {
 });
 
 test('a token without the right to cloud-init works until the node is updated, and is then refused with the remedy', async () => {
-  const world = await openWithVmSources();
+  const world = await openWithVmSources({ pve: '9.2' });
   const cluster = world.simulator.world;
   const role = cluster.state.roles.get('BasculeOperate')!;
   role.privs = role.privs.filter((privilege) => privilege !== 'VM.Config.Cloudinit');

@@ -19,7 +19,7 @@ async function open({ ssh = true, hasRange = true, isAllowed = true, agent = '1'
     ssh,
     github: true,
     automations: [],
-    simulator: { world: withVmSources(demoWorld('9.2')) },
+    simulator: { world: withVmSources(demoWorld()) },
     cluster: { house: { vm, scripts: { base: file, '1.a': file, '1_a': file } } },
   });
   world.guest(DEMO_VM_SETTINGS.templates.docker)!.config.agent = agent;

@@ -1,4 +1,10 @@
-import { DEMO_VM_SETTINGS, demoWorld, type WorldSpec, withVmSources } from '../../../../adapters/simulator/index.ts';
+import {
+  DEFAULT_PVE,
+  DEMO_VM_SETTINGS,
+  demoWorld,
+  type WorldSpec,
+  withVmSources,
+} from '../../../../adapters/simulator/index.ts';
 import type { World, WorldOptions } from '../../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { endOfRun } from '../../guest/end-of-run.ts';
@@ -9,7 +15,13 @@ interface Site extends Pick<WorldOptions, 'pve' | 'ssh'> {
   readonly change?: (spec: WorldSpec) => WorldSpec;
 }
 
-export async function openWithVmSources({ pve = '9.2', ssh = false, ct, vm, change = (spec) => spec }: Site = {}) {
+export async function openWithVmSources({
+  pve = DEFAULT_PVE,
+  ssh = false,
+  ct,
+  vm,
+  change = (spec) => spec,
+}: Site = {}) {
   return openTestWorld({
     pve,
     ssh,

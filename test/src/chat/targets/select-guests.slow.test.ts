@@ -17,7 +17,7 @@ const POLICY = `
 when { resource.vmid == 302 };
 @id("site.no-vm") forbid (principal == Person::"nina", action == Action::"vm.shutdown", resource);`;
 
-const demo = demoWorld('9.2');
+const demo = demoWorld();
 const GUESTS = [
   { vmid: 301, name: 'web1', tags: 'shop;front', pool: 'staging' },
   { vmid: 302, name: 'web2', tags: 'shop;front;secret', pool: 'staging' },
@@ -204,7 +204,7 @@ describe('with a second cluster, whose token sees no pools', () => {
       tags: 'many',
     }));
     const roles = demo.roles?.map((role) => ({ ...role, privs: role.privs.filter((one) => one !== 'Pool.Audit') }));
-    lab = await startSimulator({ pve: '9.2', world: { ...demo, roles, guests: [...(demo.guests ?? []), ...many] } });
+    lab = await startSimulator({ world: { ...demo, roles, guests: [...(demo.guests ?? []), ...many] } });
     const entry = {
       urls: lab.urls,
       token: lab.token('bascule@pve!operate'),

@@ -18,7 +18,7 @@ useRealTime();
 
 const folder = mkdtempSync(join(tmpdir(), 'bascule-site-'));
 const proxy = await startProxy({ login: 'bot:s3cret' });
-const simulator = await startSimulator({ pve: '9.2', speed: 0 });
+const simulator = await startSimulator({ speed: 0 });
 const siteCa = new ClusterCertificates(['localhost'], ['127.0.0.1']);
 // Any answer shows that the certificate was accepted.
 const slack = createServer(siteCa.node, (_, response) => response.end('{"ok":false,"error":"invalid_auth"}'));

@@ -7,7 +7,7 @@ import { openFirstInit } from './first-init.ts';
 
 test('on one of two nodes init offers the heartbeat, and goes on when the second factor is left unfinished', async () => {
   const { read, config, allowsChanges } = await openFirstInit();
-  const lab = SITE_WORLDS['two-nodes']('9.2');
+  const lab = SITE_WORLDS['two-nodes']();
   const guests = lab.guests!.map((guest, index) => (index === 0 ? { ...guest, name: hostname() } : guest));
   const service = await listen(({ path }) => ({ status: path === '/ping/abc' ? 200 : 404 }));
   onTestFinished(() => service.close());

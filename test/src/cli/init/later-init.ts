@@ -15,7 +15,7 @@ export const watch = (simulator: Simulator) => simulator.token('bascule@pve!watc
 /** `bascule init` on a set-up that has the cluster `first` already. */
 export async function openLaterInit() {
   const ssh = { programSha256: nodeProgramSha256() };
-  const world = { ...SITE_WORLDS.homelab('9.2'), cluster: 'lyon' };
+  const world = { ...SITE_WORLDS.homelab(), cluster: 'lyon' };
   const first = await openSimulator({ speed: 0, ownAddresses: true });
   const lyon = await openSimulator({ speed: 0, world, ssh });
   const slack = await openSlackWithApp({ U000ALICE: 'alice', U000OSCAR: 'oscar' });

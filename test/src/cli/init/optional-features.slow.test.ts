@@ -10,7 +10,7 @@ const ANSWERS = { 'ssh-jump': 'none', 'people-jump': 'none', 'ssh-host-keys': 's
 
 /** Its VMs are 200, 201 and 205. Template 9000 has a cloud-init drive, and 9001 has none. */
 async function openSiteWithVms() {
-  const world = withVmSources(demoWorld('9.2'));
+  const world = withVmSources(demoWorld());
   const vm = (vmid: number, template = false) =>
     ({ vmid, kind: 'qemu', node: 'ovh1', name: `vm${vmid}`, running: false, template }) as const;
   const others = world.guests!.filter(({ kind, template }) => kind !== 'qemu' || template);

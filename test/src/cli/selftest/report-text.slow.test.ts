@@ -6,7 +6,7 @@ test('the report of a selftest has no names, addresses or secrets, even if an er
   const names = { ovh: 'zanzibar', 'local-zfs': 'quokka', backups: 'narwhal' };
   const renamed = Object.entries(names).reduce(
     (text, [usual, own]) => text.replaceAll(usual, own),
-    JSON.stringify(demoWorld('9.2')),
+    JSON.stringify(demoWorld()),
   );
   const world = await openSelftestWorld({
     ssh: false,

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { DEFAULT_PVE, type SimulatedPveVersion } from '../../../../adapters/simulator/index.ts';
 import { addCeph } from '../../../../adapters/simulator/systems/ceph.ts';
 import { sharedOptions } from '../../../../handlers/options/index.ts';
 import { buildRequestPipeline } from '../../../../src/bot-parts.ts';
@@ -85,7 +86,7 @@ test('one order holds on every card until the changes are safe, and what is left
   await world.alice.reads('Resolved: ovh2 is back after its failover');
 });
 
-async function afterFailover(pve: '8.4' | '9.2'): Promise<void> {
+async function afterFailover(pve: SimulatedPveVersion): Promise<void> {
   world = await openTestWorld({ pve, ssh: true, automations: [], simulator: { speed: 1 } });
   if (pve === '8.4') {
     const { ha } = world.simulator.world.state;
@@ -100,7 +101,7 @@ async function afterFailover(pve: '8.4' | '9.2'): Promise<void> {
 }
 
 test('a request that needs the node says the order, and so do the notices of a bot that does not lead', async () => {
-  await afterFailover('9.2');
+  await afterFailover(DEFAULT_PVE);
   await world.oscar.says('replication enable 103-0');
   await world.oscar.reads(
     'needs ovh2, which must not be started or reconnected yet',

@@ -7,7 +7,7 @@ import { explainTlsError } from '../../../../src/core/text/tls-problem.ts';
 /** A proxy that opens TLS, as companies have: here any HTTPS server whose certificate nobody vouches for. */
 let simulator: Simulator;
 beforeAll(async () => {
-  simulator = await startSimulator({ pve: '9.2', speed: 0 });
+  simulator = await startSimulator({ speed: 0 });
 });
 afterAll(() => simulator.close());
 

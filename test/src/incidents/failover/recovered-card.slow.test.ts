@@ -18,7 +18,7 @@ async function goesOn(world: World, seconds: number): Promise<void> {
 test('the card of a failed node starts a guest elsewhere, and tells after its return what is where', async () => {
   const world = await openTestWorld({
     ssh: true,
-    simulator: { speed: 1, world: { ...demoWorld('9.2'), ha: [], haRules: [] } },
+    simulator: { speed: 1, world: { ...demoWorld(), ha: [], haRules: [] } },
     cluster: { alerts: [{ slack: OPS }] },
   });
   await goesOn(world, 20);

@@ -8,7 +8,7 @@ import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 /** Both guests of ovh2 are under HA. It takes 103 to its replica, but 104 to ovh4, while that replica is on ovh1. */
 async function openSite(options: WorldOptions = {}, edit?: (spec: WorldSpec) => void): Promise<World> {
-  const spec = demoWorld('9.2');
+  const spec = demoWorld();
   spec.ha = ['ct:103', 'ct:104'].map((sid) => ({ sid, state: 'started' }));
   spec.haRules = [...(spec.haRules ?? []), { name: 'db', nodes: 'ovh2:2,ovh4:1', resources: 'ct:104', strict: true }];
   spec.backupJobs = spec.backupJobs?.map((job) => ({ ...job, vmid: 'all' }));

@@ -34,7 +34,7 @@ function hostWith(node: string, guests: Record<number, string>, storage: string,
     ],
     templates: [{ volid: 'local:vztmpl/debian-13-standard_13.1-2_amd64.tar.zst', size: 129_000_000 }],
     backupJobs: [{ id: 'nightly', storage, schedule: '02:30', vmid: 'all' }],
-    ...basculeRights('9.2'),
+    ...basculeRights(),
   };
 }
 

@@ -82,7 +82,7 @@ test('a reboot does not start a stopped copy that has got Start at boot since th
 });
 
 test('the quorum is not taken from a node on which HA has begun to run a guest', async () => {
-  const demo = demoWorld('9.2');
+  const demo = demoWorld();
   const guests = demo.guests?.filter(({ node }) => node < 'ovh3');
   const ha = [{ sid: 'ct:104', state: 'ignored' } as const];
   const twoNodes = { ...demo, nodes: demo.nodes.slice(0, 2), guests, replication: [], haRules: [], ha };

@@ -37,7 +37,6 @@ describe('on a node that has a twin', () => {
 
   beforeEach(async () => {
     simulator = await startSimulator({
-      pve: '9.2',
       world: {
         cluster: 'off',
         nodes: [{ name: 'ovh1' }, { name: 'ovh2', ip: IP }, { name: 'ovh3' }],

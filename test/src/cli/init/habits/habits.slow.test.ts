@@ -12,7 +12,7 @@ let simulator: Simulator;
 let terminal: ReturnType<typeof openConversation>;
 
 async function watch(site: SimulatedSiteName, more: object = {}, token = 'bascule@pve!watch') {
-  simulator = await openSimulator({ world: SITE_WORLDS[site]('9.2'), speed: 0 });
+  simulator = await openSimulator({ world: SITE_WORLDS[site](), speed: 0 });
   terminal = openConversation();
   const draft = terminal.draft();
   const secret = draft.secret('PVE_TOKEN', simulator.token(token));

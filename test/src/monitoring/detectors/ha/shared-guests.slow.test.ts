@@ -7,7 +7,7 @@ test.each([
   ['shared storage has lost nothing', false, /lost only what was not yet written to shared storage nas/],
   ['a backup is not said to have lost only what its replica lacks', true, /from its backup of .*: lost up to/],
 ])('a guest that is recovered from %s', async (_name, isFromBackup, said) => {
-  const spec = demoWorld('9.2');
+  const spec = demoWorld();
   spec.storages.push({ id: 'nas', type: 'nfs', shared: true, content: ['images', 'rootdir'], total: 2 ** 40 });
   Object.assign(spec, {
     guests: [{ vmid: 143, name: 'ledger', node: 'ovh2', storage: isFromBackup ? 'local-zfs' : 'nas' }],

@@ -7,7 +7,7 @@ export async function openAfterPowerCut(ssh: boolean, alert = {}) {
   const world = await openTestWorld({
     ssh,
     automations: [],
-    simulator: { speed: 1, world: { ...demoWorld('9.2'), ha: [], haRules: [] } },
+    simulator: { speed: 1, world: { ...demoWorld(), ha: [], haRules: [] } },
     cluster: { alerts: [{ slack: OPS, ...alert }] },
   });
   async function goesOn(minutes: number): Promise<void> {

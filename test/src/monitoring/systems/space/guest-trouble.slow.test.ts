@@ -1,4 +1,5 @@
 import { test } from 'vitest';
+import { DEFAULT_PVE } from '../../../../../adapters/simulator/index.ts';
 import { pollFor } from '../../monitored-world.ts';
 import { openSpaceWorld, trouble } from './space-world.ts';
 
@@ -14,7 +15,7 @@ test('a log fills a container: the card names the folder, and its button gives m
 });
 
 test.each([
-  ['9.2', { pve: '9.2' }],
+  [DEFAULT_PVE, { pve: DEFAULT_PVE }],
   ['8.4, through the node', { pve: '8.4', ssh: true }],
 ] as const)('the disk of a VM fills and is cleaned up on %s', async (_, options) => {
   const world = await openSpaceWorld(options);
