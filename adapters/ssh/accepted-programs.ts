@@ -15,6 +15,7 @@ const SAME_PROTOCOL: readonly Program[] = [
   { version: '1.18.0', sha256: 'e7cb2773fe22f200839f6f5638429dd6fb2312dcd943ada85bf4842548902449' },
   { version: '1.19.0', sha256: '93e49a362cd4fcc3c4c622b70a2bc7df88a9bd92647a943e6c144cdae687acc6' },
   { version: '1.20.0', sha256: 'fc85c7592ee044c4a3c9931e640838fe5725dd3ced4864f63f95a60eebdacf31' },
+  { version: '1.21.0', sha256: '7ef18ae3ca79514cfdd46d455b7c09ff3390b66655ecc5faccd73388eaa908d5' },
 ];
 
 export const isAcceptedProgram = ({ sha256 }: Program, ownSha256: string | undefined): boolean =>

@@ -6,6 +6,7 @@ import type { SimulatedGuest } from '../cluster/state.ts';
 import { guestDigest } from '../cluster/world.ts';
 import { fault, refuse } from './answer.ts';
 import type { ProgramCall, ProgramVerbs } from './call.ts';
+import { freeVerb } from './free.ts';
 import {
   keptConfigs,
   macsAndDisks,
@@ -88,7 +89,7 @@ function moveGuest(
   return { vmid, node: to, changed: true };
 }
 
-function mustBeLost({ program }: ProgramCall, { vmid, node, config }: SimulatedGuest): void {
+function mustBeLost({ program }: ProgramCall, { vmid, config }: SimulatedGuest, node: string): void {
   const { ip } = program.world.node(node);
   const conflict = (why: string, next: string) => fault('conflict', `guest ${vmid} was not taken over`, why, next);
   if (program.world.reaches(program.node, node))
@@ -137,9 +138,11 @@ function removeOldDrive(args: VerbArgs<'vm.cloudinit.remove'>, call: ProgramCall
   const [drive, vm] = [oldDrive(args, call), world.guest(vmid)];
   if (!drive) return { vmid, changed: false, evidence: 'it is not on this node' };
   if (drive.size !== 4 * MIB) refuse('forbidden', 'it does not have the size of a cloud-init drive');
-  if (!vm || vm.node === node || cloudInitDriveOf(vm) !== drive.volid)
-    refuse('forbidden', 'no VM of another node has it');
-  if (vm.lock) refuse('conflict', `the VM is locked (${vm.lock})`);
+  const kept = world.state.keptConfigs.map(({ guest }) => guest).filter((guest) => guest.vmid === vmid);
+  const isItsDrive = [vm, ...kept].some((guest) => guest && cloudInitDriveOf(guest) === drive.volid);
+  // A plan rehearses this before its first steps have set the config aside.
+  if (!isItsDrive || (vm?.node === node && !call.isDryRun)) refuse('forbidden', 'no VM of another node has it');
+  if (vm?.lock) refuse('conflict', `the VM is locked (${vm.lock})`);
   call.beginChange();
   world.dropVolume(drive.volid, node);
   call.program.happened('vm.cloudinit.remove', vmid);
@@ -154,13 +157,13 @@ export const recoverVerbs = {
         ? { state: 'absent', evidence: 'it is still there' }
         : { state: 'already', evidence: 'it is not on this node' },
   },
+  'guest.free': freeVerb,
   'guest.lost': { run: guestLost },
   'guest.adopt': {
     run(args, call) {
-      const check = (guest: SimulatedGuest) => mustBeLost(call, guest);
-      return args.aside
-        ? setAside(args, args.aside, call, check)
-        : moveGuest(call, args, args.from, call.program.node, check);
+      if (args.aside) return setAside(args, args.aside, call, (guest, node) => mustBeLost(call, guest, node));
+      if (args.keepOn) refuse('bad-input', 'keepOn needs aside');
+      return moveGuest(call, args, args.from, call.program.node, (guest) => mustBeLost(call, guest, args.from));
     },
     probe: (args, call) =>
       args.aside ? setAsideProbe(args, args.aside, call) : placeProbe(call, args, call.program.node, args.from),

@@ -2,7 +2,7 @@ import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { isAttachedDisk } from '../../../src/core/pve/volumes.ts';
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import type { KeptConfig, SimulatedGuest } from '../cluster/state.ts';
-import { configuredGuestName, guestDigest, type World } from '../cluster/world.ts';
+import { configuredGuestName, guestDigest, haSidOf, type World } from '../cluster/world.ts';
 import { refuse } from './answer.ts';
 import type { ProgramCall } from './call.ts';
 import { mayTouch } from './vmid-ranges.ts';
@@ -17,12 +17,12 @@ export const keptConfigs = (world: World, node: string, { vmid, type }: Guest): 
     .filter(({ guest }) => guest.node === node && guest.vmid === vmid && guest.kind === type)
     .sort((a, b) => b.number - a.number);
 
-const keptConfig = (world: World, node: string, guest: Guest, digest: string): KeptConfig | undefined =>
+export const keptConfig = (world: World, node: string, guest: Guest, digest: string): KeptConfig | undefined =>
   keptConfigs(world, node, guest).find((kept) => guestDigest(kept.guest) === digest);
 
 /** Only the config goes. Its disks, pool, ACLs, jobs and firewall file stay. */
-export function keepConfig(world: World, guest: SimulatedGuest): void {
-  const { node, vmid, kind: type } = guest;
+export function keepConfig(world: World, guest: SimulatedGuest, node = guest.node): void {
+  const { vmid, kind: type } = guest;
   const number = 1 + (keptConfigs(world, node, { vmid, type })[0]?.number ?? 0);
   // A guest that still runs on a node that is cut off goes on without a config.
   world.reassign(guest, node);
@@ -36,7 +36,7 @@ function mustBeOpen({ config: limits }: ProgramCall, { kind, vmid, config }: Sim
     refuse('forbidden', `CT ${vmid} is privileged, and this node does not allow changes inside it`);
 }
 
-function mustBeQuorate({ program }: ProgramCall): void {
+export function mustBeQuorate({ program }: ProgramCall): void {
   if (!program.world.quorate(program.node)) refuse('conflict', `${program.node} has no quorum`);
 }
 
@@ -45,34 +45,53 @@ function guestOn(world: World, node: string, { vmid, type }: Guest): SimulatedGu
   return guest?.node === node && guest.kind === type ? guest : undefined;
 }
 
+/** On the node itself, the restored guest may have taken the place of the config. */
+function alreadyKept(args: VerbArgs<'guest.adopt'>, digest: string, { program: { world, node } }: ProgramCall) {
+  const guest = guestOn(world, args.from, args);
+  const isStillThere = guest && (args.from !== node || guestDigest(guest) === digest);
+  return isStillThere ? undefined : keptConfig(world, args.keepOn ?? args.from, args, digest);
+}
+
+function mustBeAtRest(call: ProgramCall, guest: SimulatedGuest): void {
+  const { world } = call.program;
+  if (world.isHaManaged(guest) && world.state.ha.resources.get(haSidOf(guest))?.state !== 'disabled')
+    refuse('conflict', 'HA does not report it as disabled and stopped');
+  mustBeIdle(call, guest.vmid);
+  if (guest.running) refuse('conflict', 'it runs here');
+}
+
 export function setAside(
   args: VerbArgs<'guest.adopt'>,
   digest: string,
   call: ProgramCall,
-  mustBeLost: (guest: SimulatedGuest) => void,
+  mustBeLost: (guest: SimulatedGuest, node: string) => void,
 ) {
-  const { world } = call.program;
-  const { vmid, from: node } = args;
+  const { world, node: here } = call.program;
+  const { vmid, from, keepOn: node = from } = args;
+  const isOwn = from === here;
   mustBeQuorate(call);
-  const guest = guestOn(world, node, args);
-  const kept = guest ? undefined : keptConfig(world, node, args, digest);
-  if (kept && call.isDryRun) mustBeLost(kept.guest);
+  if (node !== from && !isOwn) refuse('bad-input', 'keepOn is only for a guest of this node');
+  const mayRunThere = !isOwn || !world.reaches(here, node);
+  const kept = alreadyKept(args, digest, call);
+  if (kept && call.isDryRun && mayRunThere) mustBeLost(kept.guest, node);
   if (kept) return { vmid, node, changed: false };
-  if (!guest) return refuse('not-found', `${node} has no guest ${vmid} of type ${args.type}`);
-  mustBeLost(guest);
+  const guest = guestOn(world, from, args);
+  if (!guest) return refuse('not-found', `${from} has no guest ${vmid} of type ${args.type}`);
+  if (mayRunThere) mustBeLost(guest, node);
   mustBeOpen(call, guest);
+  if (isOwn && guest.lock) refuse('conflict', `it is locked (${guest.lock})`);
   if (guestDigest(guest) !== digest) refuse('changed', 'it has changed since it was read');
   call.beginChange();
-  keepConfig(world, guest);
+  if (isOwn) mustBeAtRest(call, guest);
+  keepConfig(world, guest, node);
   call.program.happened('guest.aside', vmid);
   return { vmid, node, changed: true };
 }
 
-export function setAsideProbe(args: VerbArgs<'guest.adopt'>, digest: string, { program: { world } }: ProgramCall) {
+export function setAsideProbe(args: VerbArgs<'guest.adopt'>, digest: string, call: ProgramCall) {
   const { vmid, from } = args;
-  if (guestOn(world, from, args)) return { state: 'absent', evidence: `${vmid} still belongs to ${from}` };
-  if (keptConfig(world, from, args, digest))
-    return { state: 'already', evidence: `the config of ${vmid} is set aside` };
+  if (alreadyKept(args, digest, call)) return { state: 'already', evidence: `the config of ${vmid} is set aside` };
+  if (guestOn(call.program.world, from, args)) return { state: 'absent', evidence: `${vmid} still belongs to ${from}` };
   return { state: 'unknown', evidence: `${from} has no such config of ${vmid}, not even a kept one` };
 }
 
@@ -123,9 +142,7 @@ export function swapBack(args: VerbArgs<'guest.return'>, digest: string, call: P
   if (present) mustGiveWay(present, kept.guest);
   call.beginChange();
   if (present) {
-    if (world.isHaManaged(present)) refuse('conflict', 'HA does not report it as disabled and stopped');
-    mustBeIdle(call, vmid);
-    if (present.running) refuse('conflict', 'it runs here');
+    mustBeAtRest(call, present);
     keepConfig(world, present);
   }
   const { keptConfigs: all, firewalls, guests } = world.state;

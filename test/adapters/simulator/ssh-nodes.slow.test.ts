@@ -89,7 +89,7 @@ describe('a node', () => {
     expect((await failureOf(ask('ct.users', { vmid: 103 }))).kind).toBe('unavailable');
     await simulator.plug('ovh2');
     expect(simulator.ssh('ovh2').port).toBe(port);
-    expect((await shell.hello('ovh2')).version).toBe('1.21.0');
+    expect((await shell.hello('ovh2')).version).toBe('1.22.0');
   });
 
   test('lets in nobody with another key, and gives no shell, terminal, subsystem or forwarding', async () => {
@@ -295,7 +295,7 @@ describe('what can go wrong', () => {
   test('refused sessions are asked for again', async () => {
     await shell.hello('ovh1');
     simulator.sshd('ovh1').refuseSessions(2);
-    expect((await shell.hello('ovh1')).version).toBe('1.21.0');
+    expect((await shell.hello('ovh1')).version).toBe('1.22.0');
   });
 
   test('the fifth refused login in ten minutes is a harm', async () => {

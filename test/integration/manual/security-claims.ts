@@ -369,6 +369,11 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
     test: 'a closed privileged config gets no disks',
   },
   {
+    claim: '`guest.free` deletes a disk that a kept config of that node names, and no live config does',
+    file: 'test/adapters/ssh/agent/guests/free.slow.test.ts',
+    test: 'a disk that a guest of this node uses stays',
+  },
+  {
     claim: '`vm.cloudinit.remove` deletes only a local volume of 4 MiB named `vm-VMID-cloudinit`',
     file: 'test/adapters/ssh/agent/guests/cloud-init.slow.test.ts',
     test: 'a disk that only has the name',

@@ -6,6 +6,7 @@ import { recording, recordingNames, subjectsOf } from './recordings.ts';
 const NEEDS_PROXMOX: Readonly<Record<string, readonly string[]>> = {
   pct: ['ct.features', 'ct.unlock', 'ct.detach', 'ct.mount', 'guest.unlock'],
   pvesh: [
+    'guest.free',
     'guest.rehome',
     'task.stop',
     'ceph.noout',

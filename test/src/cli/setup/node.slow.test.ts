@@ -150,7 +150,7 @@ describe('the limits of a node', () => {
       };
       const nodeConfig = () => JSON.parse(node.read('bascule-node.json'));
       node.allow(chosen);
-      node.write('bascule-node', nodeProgram().replace("'1.21.0'", "'1.8.0'"));
+      node.write('bascule-node', nodeProgram().replace("'1.22.0'", "'1.8.0'"));
       const [open] = await doctor();
       expect(open?.says).toMatch(/any script.*privileged containers.*nodes and loopback/);
       runLine(open?.remedy);

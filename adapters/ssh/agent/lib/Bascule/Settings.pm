@@ -16,7 +16,7 @@ our @EXPORT_OK = qw(
     $SSHD_CONFIG $STATE $SUDOERS $TASKS $VERSION $VM_PIDS
 );
 
-our $VERSION = '1.21.0';
+our $VERSION = '1.22.0';
 
 # These limits are in bytes and seconds.
 our $REQUEST_LIMIT  = 262_144;

@@ -25,6 +25,7 @@ use Bascule::Guests::CloudInit ();
 use Bascule::Guests::Detach ();
 use Bascule::Guests::Discard ();
 use Bascule::Guests::Features ();
+use Bascule::Guests::Free ();
 use Bascule::Guests::Mount ();
 use Bascule::Guests::Ports ();
 use Bascule::Guests::Quota ();

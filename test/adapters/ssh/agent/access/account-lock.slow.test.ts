@@ -74,3 +74,15 @@ test('a lock makes no account, gives no sudo, and leaves an account alone that s
   expectKind(await node.ask('ct.user.ensure', { ...lock, adopt: true }), 'conflict');
   expect(shell()).toBe('/bin/sh');
 });
+
+test.each([
+  ['OpenSSH_10.0p2', '/srv', 'authorized_keys.former'],
+  ['OpenSSH_10.5p1', '/srv', 'authorized_keys.former'],
+  ['OpenSSH_10.5p1', 'none', 'authorized_keys'],
+])('under %s with ChrootDirectory %s, a lock leaves the keys in %s', async (version, folder, file) => {
+  aliceHas('/bin/sh');
+  put('usr/sbin/sshd', version);
+  put('etc/ssh/sshd_config', `ChrootDirectory ${folder}\n`);
+  await result('ct.user.ensure', lock);
+  expect(readdirSync(node.inside('home/alice/.ssh'))).toEqual([file]);
+});

@@ -229,6 +229,76 @@ describe('guards', () => {
   });
 });
 
+describe('a node’s own guest', () => {
+  const OWN: Given = { [THERE]: GONE, [HERE]: OLD };
+  const ALONE: Given = { members: '{"nodename":"ovh1","version":0}', 'corosync.conf': GONE };
+  const inHa = (state: string, status?: string): Given => ({
+    'ha/resources.cfg': `ct: 103\n\tstate ${state}\n`,
+    manager_status: JSON.stringify({ service_status: status ? { 'ct:103': { state: status } } : {} }),
+  });
+  const own = (more: object = {}, mode = 'run'): Call => [
+    'guest.adopt',
+    { vmid, type, from: 'ovh1', aside: digest(OLD), ...more },
+    mode,
+  ];
+
+  test.each<[string, Given]>([
+    ['in a cluster', {}],
+    ['on a host without a cluster', ALONE],
+    ['that HA ignores', inHa('ignored')],
+    ['that HA has disabled', inHa('disabled', 'stopped')],
+  ])('%s is set aside, and taken back', async (_name, given) => {
+    await give({ ...OWN, ...given });
+    expect((await lost('ovh1')).digest).toBe(digest(OLD));
+    expect(await resultOf(...own())).toMatchObject({ node: 'ovh1', changed: true });
+    expect(files()).toEqual({
+      [`${HERE}.kept-1`]: OLD,
+      [`${HERE}.kept-1.fw`]: 'old rules\n',
+      [FIREWALL]: 'old rules\n',
+    });
+
+    await give({ [HERE]: MOVED_HOME });
+    expect(await resultOf(...own())).toMatchObject({ changed: false });
+    expect((await resultOf(...own({}, 'probe'))).state).toBe('already');
+    await resultOf(...swap(OLD, 'ovh1'));
+    expect(files()).toMatchObject({ [HERE]: OLD, [`${HERE}.kept-2`]: MOVED_HOME });
+    expect((await resultOf(...own({}, 'probe'))).state).toBe('absent');
+  });
+
+  test('is rehearsed while it still runs', async () => {
+    await give({ ...OWN, state: 'RUNNING\n' });
+    expect((await resultOf(...own({}, 'dry-run'))).would).toHaveLength(1);
+  });
+
+  test('that HA has brought without its disks is kept under the node that has them', async () => {
+    await give(OWN);
+    expect(await resultOf(...own({ keepOn: 'ovh2' }))).toMatchObject({ node: 'ovh2', changed: true });
+    expect(await resultOf(...own({ keepOn: 'ovh2' }))).toMatchObject({ changed: false });
+    expect(files()).toEqual({
+      [`${THERE}.kept-1`]: OLD,
+      [`${THERE}.kept-1.fw`]: 'old rules\n',
+      [FIREWALL]: 'old rules\n',
+    });
+  });
+
+  // biome-ignore format: this is a table
+  test.each<Row>([
+    ['stays while it runs', { state: 'RUNNING\n' }, own(), 'conflict: it runs here'],
+    ['stays while it is being started', runningTask('vzstart'), own(), 'conflict: a task of it still runs'],
+    ['stays while it is locked', { [HERE]: `lock: backup\n${OLD}` }, own(), 'conflict: it is locked (backup)'],
+    ['stays while HA may start it', inHa('started', 'error'), own(), 'conflict: HA does not report'],
+    ['stays until HA has let go of it', inHa('ignored', 'started'), own(), 'conflict: HA does not report'],
+    ['stays if its config has changed', { [HERE]: RESTORED }, own(), 'changed: has changed'],
+    ['stays if it is privileged and closed', { ...allowing({ privileged: [] }), [HERE]: config('disk-0', '') }, own(), 'forbidden: is privileged'],
+    ['stays on a node whose corosync has not started', { ...ALONE, 'corosync.conf': 'nodelist {}' }, own(), 'unavailable: does not name the nodes'],
+    ['stays while the node with its disks answers', { answering: '10.0.0.2\n' }, own({ keepOn: 'ovh2' }), 'conflict: still answers at'],
+    ['is not kept under a node that the cluster lacks', {}, own({ keepOn: 'ovh9' }), 'not-found: no node ovh9'],
+    ['is not kept under a path', {}, own({ keepOn: '../priv' }), 'bad-input: the name of a node'],
+    ['is the only one that can be kept elsewhere', { [HERE]: GONE, [THERE]: OLD }, own({ from: 'ovh2', keepOn: 'ovh1' }), 'bad-input: only for a guest of this node'],
+    ['is not kept elsewhere without aside', {}, own({ aside: undefined, keepOn: 'ovh2' }), 'bad-input: needs aside'],
+  ])('%s', (_name, given, call, refusal) => expectRefusal(call, refusal, { ...OWN, ...given }));
+});
+
 describe('without aside, a guest on shared storage', () => {
   const RETURN: Call = ['guest.return', { vmid, type, to: 'ovh2' }];
   const ON_SHARED: Given = {

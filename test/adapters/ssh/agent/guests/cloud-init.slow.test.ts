@@ -67,6 +67,14 @@ test.each([
   expect(await resultOf(VERB, ON_THIN[1], 'probe')).toMatchObject({ state: 'already' });
 });
 
+test('the drive of a VM of this node is rehearsed, and goes once its config is set aside', async () => {
+  const own = 'nodes/ovh1/qemu-server/150.conf';
+  await give({ [CONFIG]: GONE, [own]: DRIVE });
+  expect((await resultOf(VERB, ARGS, 'dry-run')).would).toHaveLength(1);
+  await give({ [own]: GONE, [`${own}.kept-1`]: DRIVE });
+  expect(await resultOf(...REMOVE)).toMatchObject({ changed: true });
+});
+
 // biome-ignore format: this is a table
 test.each<Row>([
   ['a disk that only has the name stays', zfs({ get: 'echo 8589934592' }), REMOVE, 'forbidden: size of a cloud-init drive'],
@@ -75,6 +83,7 @@ test.each<Row>([
   ['a volume that is attached as a disk stays', { [CONFIG]: 'scsi1: local-zfs:vm-150-cloudinit\n' }, REMOVE, 'forbidden: as its cloud-init drive'],
   ['a volume that only a snapshot names stays', { [CONFIG]: `cores: 1\n[old]\n${DRIVE}` }, REMOVE, 'forbidden: as its cloud-init drive'],
   ['the drive of a VM of this node stays', { [CONFIG]: GONE, 'nodes/ovh1/qemu-server/150.conf': DRIVE }, REMOVE, 'forbidden: no other node has VM 150'],
+  ['so it does beside a kept config', { [CONFIG]: GONE, 'nodes/ovh1/qemu-server/150.conf': DRIVE, 'nodes/ovh1/qemu-server/150.conf.kept-1': DRIVE }, REMOVE, 'forbidden: no other node has VM 150'],
   ['the drive of a VM that still runs here stays', { 'vmpids/150.pid': '4711\n' }, REMOVE, 'conflict: it runs here'],
   ['a drive that a migration may have brought stays', { [CONFIG]: `${DRIVE}lock: migrate\n` }, REMOVE, 'conflict: locked (migrate)'],
   ['a drive that another guest uses stays', { 'nodes/ovh1/qemu-server/151.conf': DRIVE }, REMOVE, 'forbidden: guest 151 uses it'],

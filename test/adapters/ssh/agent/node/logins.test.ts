@@ -67,3 +67,9 @@ test('an sshd that cannot read its configuration is no clean bill', async () => 
   expect(code).toBe(6);
   expect(answer.error.why).toContain('line 3: Bad configuration option');
 });
+
+test('names in mixed case, as OpenSSH 10.5 prints them, are read too', async () => {
+  const lines = 'PermitRootLogin yes\\nPasswordAuthentication yes\\nDenyUsers eve\\nDenyUsers alice\\n';
+  program('sshd', `printf '${lines}'`);
+  expect(await logins()).toMatchObject({ outside: 'password', sudo: [] });
+});

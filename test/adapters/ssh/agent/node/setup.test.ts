@@ -66,3 +66,9 @@ test('sshd that cannot tell is said, not guessed', async () => {
   const { sshd } = (await node.ask('setup.facts', { account: 'bascule', jump: 'bascule-jump' })).answer.result;
   expect(sshd.unreadable).toContain('no hostkeys');
 });
+
+test('names in mixed case, as OpenSSH 10.5 prints them, are told in lower case', async () => {
+  program('sshd', 'echo "PermitRootLogin yes\\nForceCommand internal-sftp -l INFO"');
+  const { sshd } = (await node.ask('setup.facts', { account: 'bascule' })).answer.result;
+  expect(sshd).toEqual({ permitrootlogin: 'yes', forcecommand: 'internal-sftp -l INFO' });
+});

@@ -10,6 +10,7 @@ use Socket ();
 
 use Bascule::Access::AccountLock qw(own_shell);
 use Bascule::Access::Homes qw(choose_home);
+use Bascule::Access::SshdSettings qw(sshd_settings);
 use Bascule::Answers qw(flag one_line);
 use Bascule::Commands qw(failure_reason ok);
 use Bascule::Exporter qw(import);
@@ -73,15 +74,10 @@ sub read_sshd {
         must_inside($vmid, [qw(mkdir -p -m 755 /run/sshd)], {}, $what);
         $said = inside_each($vmid, \%commands, $what);
     }
-    my %settings;
-    for my $line (ok($said->{settings}) ? split /\n/x, $said->{settings}{out} : ()) {
-        my ($key, @values) = split q{ }, $line;
-        push @{ $settings{ lc $key } }, @values if @values;
-    }
     my %seen = (
         said     => $said,
         has      => { map { $_ => 1 } split q{ }, $said->{programs}{out} },
-        settings => \%settings,
+        settings => ok($said->{settings}) ? sshd_settings($said->{settings}{out}) : {},
         units    => [map { sshd_unit($_) } split /\n\n/x, $said->{units}{out}],
         open     => [map { listening_socket($_) } split /\n/x, $said->{listening}{out}],
         booting  => $said->{init}{out} eq "systemd\n" && $said->{boot}{out} !~ /^(?:running|degraded|maintenance)$/mx,
@@ -98,7 +94,7 @@ sub has_chroot {
         inside($vmid, [qw(mkdir -p -m 755 /run/sshd)], {});
         $said = inside(@ask);
     }
-    return $said->{out} =~ /^chrootdirectory[ ](?!none$)/mx ? 1 : 0 if ok($said);
+    return scalar grep { $_ ne 'none' } @{ sshd_settings($said->{out})->{chrootdirectory} || [] } if ok($said);
     # An sshd that cannot read its settings may still run with earlier ones.
     return ok(inside($vmid, ['grep', '-rqsiE', '^[[:space:]]*ChrootDirectory', '/etc/ssh'], {})) ? 1 : 0;
 }

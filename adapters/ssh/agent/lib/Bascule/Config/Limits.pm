@@ -50,7 +50,7 @@ sub must_be_open_container {
 my %WORKS_IN_CLOSED_CONTAINER = map { $_ => 1 } (
     # These do not enter it.
     qw(ct.detach ct.features ct.quota ct.unlock guest.adopt guest.return ha.add ha.remove ha.set vm.discard),
-    qw(guest.rehome guest.unlock receive.end task.stop vm.cloudinit.remove),
+    qw(guest.free guest.rehome guest.unlock receive.end task.stop vm.cloudinit.remove),
     # This refuses every privileged container, also one that root has opened.
     qw(ct.mount),
     # These only end access.

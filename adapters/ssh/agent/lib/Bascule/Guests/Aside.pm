@@ -13,9 +13,10 @@ use Errno ();
 use Fcntl qw(O_CREAT O_EXCL O_WRONLY);
 use List::Util qw(first max);
 
-use Bascule::Answers qw(false fault flag one_line true);
+use Bascule::Answers qw(bad_input false fault flag one_line true);
 use Bascule::Commands qw($DRY_RUN record_dry_run);
 use Bascule::Config::Limits qw(must_be_open_container);
+use Bascule::Exporter qw(import);
 use Bascule::Fields qw(a_flag a_node a_text);
 use Bascule::Guests::Recover qw(
     %GUEST config_of guest_adopt guest_adopt_probe guest_lost guest_return guest_return_probe is_member membership
@@ -25,7 +26,9 @@ use Bascule::Guests::Recover qw(
 use Bascule::Guests::Stuck qw(must_rest_in_ha);
 use Bascule::Guests::Unlock qw(read_pve_file);
 use Bascule::Registry qw(%VERB);
-use Bascule::Settings qw($NODES);
+use Bascule::Settings qw($NODE $NODES);
+
+our @EXPORT_OK = qw(a_digest kept_file kept_files);
 
 our $FIREWALLS = '/etc/pve/firewall';
 
@@ -76,10 +79,11 @@ sub create_file {
 }
 
 # A rename overwrites without a word, and the cluster file system has no hard links. So whoever creates the copy of the
-# firewall file owns that number. The copy is empty for a guest without one.
+# firewall file owns that number. The copy is empty for a guest without one. $place names it after another node's config.
 sub keep_config {
-    my ($what, $vmid, $config) = @_;
-    my $kept = "$config.kept-" . (1 + max(0, kept_numbers($config)));
+    my ($what, $vmid, $config, $place) = @_;
+    $place //= $config;
+    my $kept = "$place.kept-" . (1 + max(0, kept_numbers($place)));
     if (!$DRY_RUN && !create_file($what, "$kept.fw", read_pve_file("$FIREWALLS/$vmid.fw"))) {
         fault('conflict', $what, "there is a $kept.fw already", 'try again');
     }
@@ -125,6 +129,47 @@ sub lost_with_kept {
     };
 }
 
+sub must_be_at_rest {
+    my ($what, $vmid, $type) = @_;
+    # A plan rehearses this before its first steps have stopped the guest.
+    return if $DRY_RUN;
+    must_rest_in_ha($what, ($type eq 'lxc' ? 'ct' : 'vm') . ":$vmid");
+    # A restore that still runs has a blank config, and no lock.
+    must_be_idle($what, $vmid);
+    return must_be_stopped($what, $vmid, $type, 'shut it down first');
+}
+
+sub must_be_lost {
+    my ($what, $members, $vmid, $node, $now) = @_;
+    must_be_silent($what, $members, $vmid, $node, $now);
+    # The pings took seconds. By now the node may be back, and start the guest itself.
+    return must_be_away($what, membership(), $node);
+}
+
+# A node gives up a guest of its own only while nothing can start it. If HA has brought the config from a node that has
+# failed, the guest must not run there either.
+sub must_give_up_own {
+    my ($what, $args, $members, $now) = @_;
+    my ($vmid, $keeper) = @{$args}{qw(vmid keepOn)};
+    fault('conflict', $what, 'it is locked (' . one_line($now->{lock}) . ')', 'unlock it first') if $now->{lock};
+    must_be_lost($what, $members, $vmid, $keeper, $now) if defined $keeper && !is_member($members, $keeper);
+    return must_be_at_rest($what, $vmid, $args->{type});
+}
+
+# Returns the path after which the kept config is named.
+sub place_to_keep {
+    my ($args) = @_;
+    return config_of($args->{keepOn} // $args->{from}, $args->{type}, $args->{vmid});
+}
+
+# Returns the kept file, if the config is set aside already. On this node, the restored guest may have taken its place.
+sub already_kept {
+    my ($args, $is_own) = @_;
+    my $config = config_of($args->{from}, $args->{type}, $args->{vmid});
+    my $is_still_there = $is_own ? digest_of($config) eq $args->{aside} : -f $config;
+    return $is_still_there ? undef : kept_file(place_to_keep($args), $args->{aside});
+}
+
 sub set_aside {
     my ($args, $limits) = @_;
     my ($vmid, $from) = @{$args}{qw(vmid from)};
@@ -132,28 +177,29 @@ sub set_aside {
     my $members = membership();
     must_be_quorate($what, $members);
     my $config = config_of($from, $args->{type}, $vmid);
-    my $kept = -f $config ? undef : kept_file($config, $args->{aside});
-    my $unchanged = { vmid => $vmid, node => $from, changed => false() };
+    my $is_own = $from eq $members->{here};
+    my $keeper = $args->{keepOn} // $from;
+    bad_input('keepOn is only for a guest of this node') if $keeper ne $from && !$is_own;
+    my $kept = already_kept($args, $is_own);
+    my $unchanged = { vmid => $vmid, node => $keeper, changed => false() };
     # A dry run still listens for the node and the guest: it is the last check before the restored guest starts.
     return $unchanged if $kept && !$DRY_RUN;
-    must_be_away($what, $members, $from);
+    must_be_away($what, $members, $from) if !$is_own;
     my $now = settings_in($kept // $config, $vmid);
     must_be_open_config($args, $kept // $config, $limits);
-    must_be_silent($what, $members, $vmid, $from, $now);
-    # The pings took seconds. By now the node may be back, and start the guest itself.
-    must_be_away($what, membership(), $from);
+    if ($is_own) { must_give_up_own($what, $args, $members, $now) }
+    else         { must_be_lost($what, $members, $vmid, $from, $now) }
     return $unchanged if $kept;
     fault('changed', $what, 'it has changed since it was read', 'ask again') if digest_of($config) ne $args->{aside};
-    keep_config($what, $vmid, $config);
-    return { vmid => $vmid, node => $from, changed => true() };
+    keep_config($what, $vmid, $config, place_to_keep($args));
+    return { vmid => $vmid, node => $keeper, changed => true() };
 }
 
 sub set_aside_probe {
     my ($args) = @_;
     my ($vmid, $from) = @{$args}{qw(vmid from)};
-    my $config = config_of($from, $args->{type}, $vmid);
-    return { state => 'absent', evidence => "$vmid still belongs to $from" } if -f $config;
-    return { state => 'already', evidence => "the config of $vmid is set aside" } if kept_file($config, $args->{aside});
+    return { state => 'already', evidence => "the config of $vmid is set aside" } if already_kept($args, $from eq $NODE);
+    return { state => 'absent', evidence => "$vmid still belongs to $from" } if -f config_of($from, $args->{type}, $vmid);
     return { state => 'unknown', evidence => "$from has no such config of $vmid, not even a kept one" };
 }
 
@@ -183,12 +229,7 @@ sub must_give_way {
     my ($reused) = grep { $is_old{$_} } volumes_in($now);
     fault('conflict', $what, one_line($reused) . ' is its present disk, so the old one is gone', 'leave the guest as it is')
       if defined $reused && $here eq $args->{to};
-    # A plan rehearses this before its first steps have stopped the guest.
-    return if $DRY_RUN;
-    must_rest_in_ha($what, ($type eq 'lxc' ? 'ct' : 'vm') . ":$vmid");
-    # A restore that still runs has a blank config too, and no lock.
-    must_be_idle($what, $vmid);
-    return must_be_stopped($what, $vmid, $type, 'shut it down first');
+    return must_be_at_rest($what, $vmid, $type);
 }
 
 sub is_swapped {
@@ -233,6 +274,12 @@ sub swap_back_probe {
     return { state => 'unknown', evidence => "$to has no such config of $vmid, not even a kept one" };
 }
 
+sub adopt_here {
+    my ($args) = @_;
+    bad_input('keepOn needs aside') if defined $args->{keepOn};
+    return guest_adopt($args);
+}
+
 sub if_aside {
     my ($with, $without) = @_;
     return sub { return ($_[0]{aside} ? $with : $without)->(@_) };
@@ -243,8 +290,8 @@ $VERB{'guest.lost'} = {
     run => if_aside(\&lost_with_kept, \&guest_lost),
 };
 $VERB{'guest.adopt'} = {
-    args => { %GUEST, from => [\&a_node, 1], aside => [\&a_digest, 0] },
-    changes => 'vmid', run => if_aside(\&set_aside, \&guest_adopt), probe => if_aside(\&set_aside_probe, \&guest_adopt_probe),
+    args => { %GUEST, from => [\&a_node, 1], aside => [\&a_digest, 0], keepOn => [\&a_node, 0] },
+    changes => 'vmid', run => if_aside(\&set_aside, \&adopt_here), probe => if_aside(\&set_aside_probe, \&guest_adopt_probe),
 };
 $VERB{'guest.return'} = {
     args => { %GUEST, to => [\&a_node, 1], aside => [\&a_digest, 0] },

@@ -1,19 +1,21 @@
 package Bascule::Guests::CloudInit;
 
-# vm.cloudinit.remove: delete the cloud-init drive that a VM has left on this node in a failover. It blocks the move back.
+# vm.cloudinit.remove: delete the cloud-init drive that a VM has left on this node. It blocks the move back, and a restore.
 
 use strict;
 use warnings;
 use utf8;
 
-use Bascule::Answers qw(false fault one_line true unreadable);
-use Bascule::Commands qw($DRY_RUN command failure_reason json_output_of ok record_dry_run);
+use Bascule::Answers qw(false fault one_line true);
+use Bascule::Commands qw($DRY_RUN command failure_reason ok record_dry_run);
 use Bascule::Fields qw(a_storage_id a_vmid);
+use Bascule::Guests::Aside qw(kept_files);
 use Bascule::Guests::Discard qw(must_be_unused);
 use Bascule::Guests::Recover qw(config_of membership must_be_quorate must_be_stopped settings_in);
 use Bascule::Registry qw(%VERB);
 use Bascule::Settings qw($NODE);
 use Bascule::Storage::Config qw(disk_settings is_shared known_storages);
+use Bascule::Storage::Content qw(storage_content);
 use Bascule::Storage::Volumes qw(bytes_number is_zfs_here must_be_listed zfs_datasets);
 
 # Proxmox makes every cloud-init drive with this size.
@@ -36,9 +38,7 @@ sub drive_on_zfs {
 sub drive_on_other_storage {
     my ($vmid, $id) = @_;
     my $path = "/nodes/$NODE/storage/$id/content";
-    my $rows = json_output_of('pvesh', ['get', $path, '--vmid', $vmid, qw(--content images --output-format json)], { wait => 30 });
-    unreadable('pvesh printed no list of disks') if ref $rows ne 'ARRAY' || grep { ref ne 'HASH' } @{$rows};
-    for my $row (@{$rows}) {
+    for my $row (storage_content($id, '--vmid', $vmid, qw(--content images))) {
         my ($volid) = ($row->{volid} // '') =~ m{\A(\Q$id\E:(?:$vmid/)?vm-$vmid-cloudinit(?:[.][a-z0-9]+)?)\z}x or next;
         return { volid => $volid, read_size => sub { bytes_number($row->{size}) }, removal => ['pvesh', 'delete', "$path/$volid"] };
     }
@@ -57,18 +57,28 @@ sub old_drive {
     return scalar drive_on_other_storage($vmid, $id);
 }
 
+sub has_drive {
+    my ($now, $volid) = @_;
+    my @drives = grep { $_->{volume} eq $volid } map { disk_settings($now->{$_}) } grep { /\A(?:ide|sata|scsi)[0-9]+\z/x } keys %{$now};
+    return @drives == 1 && ($drives[0]{media} // '') eq 'cdrom';
+}
+
+# The VM has left the drive by a failover to another node, or when its config was set aside.
 sub must_be_left_behind {
     my ($what, $vmid, $volid, $next) = @_;
     my $members = membership();
     must_be_quorate($what, $members);
-    my ($path) = grep { -f } map { config_of($_, 'qemu', $vmid) } grep { $_ ne $members->{here} } sort keys %{ $members->{node} };
-    fault('forbidden', $what, "no other node has VM $vmid", $next) if !defined $path;
-    my $now = settings_in($path, $vmid);
+    my $own = config_of($members->{here}, 'qemu', $vmid);
+    my @live = grep { -f } map { config_of($_, 'qemu', $vmid) } sort keys %{ $members->{node} };
+    my @configs = map { settings_in($_, $vmid) } @live, map { kept_files(config_of($_, 'qemu', $vmid)) } sort keys %{ $members->{node} };
+    # A plan rehearses this before its first steps have stopped the VM and set its config aside.
+    my $will_be_kept = $DRY_RUN && -f $own;
+    fault('forbidden', $what, "no other node has VM $vmid", $next) if !@configs || (-f $own && !$will_be_kept);
     # A migration copies the drive here before the config follows.
-    fault('conflict', $what, 'the VM is locked (' . one_line($now->{lock}) . ')', 'wait until the lock is gone') if $now->{lock};
-    my @drives = grep { $_->{volume} eq $volid } map { disk_settings($now->{$_}) } grep { /\A(?:ide|sata|scsi)[0-9]+\z/x } keys %{$now};
-    fault('forbidden', $what, "the VM does not have $volid as its cloud-init drive", $next) if @drives != 1 || ($drives[0]{media} // '') ne 'cdrom';
-    must_be_stopped($what, $vmid, 'qemu', $next);
+    my $lock = @live ? $configs[0]{lock} : undef;
+    fault('conflict', $what, 'the VM is locked (' . one_line($lock) . ')', 'wait until the lock is gone') if $lock;
+    fault('forbidden', $what, "the VM does not have $volid as its cloud-init drive", $next) if !grep { has_drive($_, $volid) } @configs;
+    must_be_stopped($what, $vmid, 'qemu', $next) if !$will_be_kept;
     must_be_unused($what, $vmid, $volid);
     return;
 }

@@ -6,14 +6,15 @@ use strict;
 use warnings;
 use utf8;
 
-use Bascule::Answers qw(false fault one_line true unreadable);
-use Bascule::Commands qw($DRY_RUN command failure_reason json_output_of ok record_dry_run);
+use Bascule::Answers qw(false fault one_line true);
+use Bascule::Commands qw($DRY_RUN command failure_reason ok record_dry_run);
 use Bascule::Exporter qw(import);
 use Bascule::Fields qw(a_marker a_storage_id a_vmid);
 use Bascule::Guests::Config qw(local_vm_config);
 use Bascule::Guests::Unlock qw(carries_marker holds_only_lock read_pve_file task_lives upid_parts);
 use Bascule::Registry qw(%VERB);
 use Bascule::Settings qw($NODE $NODES $TASKS $VM_PIDS);
+use Bascule::Storage::Content qw(storage_content);
 
 our @EXPORT_OK = qw($BOT_USER must_be_unused recent_tasks running_tasks task_log);
 
@@ -95,9 +96,8 @@ sub copy_goes_on {
 sub disks_with_number {
     my ($args) = @_;
     my ($vmid, $storage) = @{$args}{qw(vmid storage)};
-    my $rows = json_output_of('pvesh', ['get', "/nodes/$NODE/storage/$storage/content", '--vmid', $vmid, qw(--content images --output-format json)], { wait => 30 });
-    unreadable('pvesh printed no list of disks') if ref $rows ne 'ARRAY' || grep { ref ne 'HASH' } @{$rows};
-    return map { ($_->{volid} // '') =~ m{\A(\Q$storage\E:(?:$vmid/)?vm-$vmid-(?:disk-[0-9]+|cloudinit)(?:[.][a-z0-9]+)?)\z}x } @{$rows};
+    my @rows = storage_content($storage, '--vmid', $vmid, qw(--content images));
+    return map { ($_->{volid} // '') =~ m{\A(\Q$storage\E:(?:$vmid/)?vm-$vmid-(?:disk-[0-9]+|cloudinit)(?:[.][a-z0-9]+)?)\z}x } @rows;
 }
 
 # A disk keeps its number when root gives it to another guest, and Proxmox deletes it without asking who uses it.

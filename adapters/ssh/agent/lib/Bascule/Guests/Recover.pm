@@ -37,7 +37,9 @@ sub membership {
     my $text = read_pve_file($MEMBERS);
     my $told = eval { JSON::PP->new->utf8->max_depth(4)->decode($text) };
     my ($here) = ref $told eq 'HASH' && ($told->{nodename} // '') =~ /\A([A-Za-z0-9-]{1,63})\z/x;
-    fault('unavailable', 'nothing was done', "$MEMBERS does not name the nodes of a cluster", 'is pve-cluster running on this node, and is it part of a cluster?')
+    # A host without a cluster names only itself. So does a node whose corosync has not started.
+    return { here => $here, quorate => 1, node => { $here => { online => 1 } } } if defined $here && !$told->{nodelist} && !-e $COROSYNC;
+    fault('unavailable', 'nothing was done', "$MEMBERS does not name the nodes of a cluster", 'are pve-cluster and corosync running on this node?')
       if !defined $here || ref $told->{nodelist} ne 'HASH' || ref $told->{cluster} ne 'HASH';
     return { here => $here, quorate => $told->{cluster}{quorate} ? 1 : 0, node => $told->{nodelist} };
 }

@@ -8,9 +8,9 @@ use utf8;
 
 use JSON::PP ();
 
-use Bascule::Answers qw(false fault one_line true unreadable);
+use Bascule::Answers qw(false fault one_line true);
 use Bascule::Cluster::Ha qw(ha_entries);
-use Bascule::Commands qw($DRY_RUN command failure_reason json_output_of ok record_dry_run);
+use Bascule::Commands qw($DRY_RUN command failure_reason ok record_dry_run);
 use Bascule::Config::Node qw(may_touch);
 use Bascule::Exporter qw(import);
 use Bascule::Fields qw(a_node a_text a_vmid an_upid);
@@ -23,6 +23,7 @@ use Bascule::Node::Files qw(file_text);
 use Bascule::Registry qw(%VERB);
 use Bascule::Settings qw($HA_STATUS $NODE $NODES);
 use Bascule::Storage::Config qw(disk_settings known_storages);
+use Bascule::Storage::Content qw(storage_content);
 use Bascule::Storage::Volumes qw(pool_of require_storage);
 
 our @EXPORT_OK = qw(must_rest_in_ha);
@@ -135,10 +136,7 @@ sub lacks_a_disk {
         my ($id, $name) = $disk->{volume} =~ m{\A([A-Za-z][A-Za-z0-9_.-]*):(?:.*/)?([^/]+)\z}x or next;
         my $storage = require_storage("guest $vmid was not moved", $storages, $id);
         return 1 if !$storage->{here} || is_on_failed_pool($storage);
-        my @question = ('get', "/nodes/$NODE/storage/$id/content", qw(--output-format json));
-        my $rows = json_output_of('pvesh', \@question, { wait => 30 });
-        unreadable('pvesh printed no list of disks') if ref $rows ne 'ARRAY' || grep { ref ne 'HASH' } @{$rows};
-        return 1 if !grep { ($_->{volid} // '') =~ m{[:/]\Q$name\E\z}x } @{$rows};
+        return 1 if !grep { ($_->{volid} // '') =~ m{[:/]\Q$name\E\z}x } storage_content($id);
     }
     return 0;
 }
@@ -148,7 +146,8 @@ sub must_rest_in_ha {
     my ($what, $id) = @_;
     my $status = eval { JSON::PP->new->utf8->decode(read_pve_file($HA_STATUS))->{service_status}{$id}{state} };
     my $resource = ha_entries('resources')->{$id};
-    return if !$resource && !defined $status;
+    # HA forgets the status of a guest that it is told to ignore.
+    return if !defined $status && (!$resource || ($resource->{state} // '') eq 'ignored');
     return if ($resource->{state} // '') eq 'disabled' && ($status // '') eq 'stopped';
     return fault('conflict', $what, 'HA does not report it as disabled and stopped', 'on the node: ha-manager status');
 }

@@ -6,6 +6,7 @@ use strict;
 use warnings;
 use utf8;
 
+use Bascule::Access::SshdSettings qw(sshd_settings);
 use Bascule::Answers qw(fault one_line);
 use Bascule::Commands qw(command failure_reason);
 use Bascule::Guests::Recover qw(membership);
@@ -17,16 +18,13 @@ use Bascule::Settings qw($SELF $SHADOW);
 # This address is reserved for documentation, and stands for any outside machine. Nothing is sent to it.
 my $OUTSIDE = '203.0.113.9';
 
-# Returns the settings that sshd would apply to a login of that user from that address, each as a list of values.
+# Returns the settings that sshd would apply to a login of that user from that address, each as a list of words.
 sub login_rules {
     my ($user, $address) = @_;
     my $said = command('sshd', ['-T', '-C', "user=$user,host=$address,addr=$address"], { wait => 15, limit => 262_144 });
-    my %rule;
-    for my $line (split /\n/x, $said->{out}) {
-        push @{ $rule{$1} }, $2 if $line =~ /\A([a-z]+)[ ](.*?)\s*\z/x;
-    }
-    fault('unavailable', 'the logins are unknown', 'sshd -T said: ' . failure_reason($said), 'correct its configuration: sshd -t') if !$rule{permitrootlogin};
-    return \%rule;
+    my $rule = sshd_settings($said->{out});
+    fault('unavailable', 'the logins are unknown', 'sshd -T said: ' . failure_reason($said), 'correct its configuration: sshd -t') if !$rule->{permitrootlogin};
+    return $rule;
 }
 
 sub is_on {
@@ -38,7 +36,7 @@ sub is_on {
 sub takes_password {
     my ($rule) = @_;
     return 0 if !is_on($rule, 'passwordauthentication') && !is_on($rule, 'kbdinteractiveauthentication');
-    my @ways = split /[ ]+/x, join ' ', @{ $rule->{authenticationmethods} || ['any'] };
+    my @ways = @{ $rule->{authenticationmethods} || ['any'] };
     return scalar grep { $_ eq 'any' || !/publickey|hostbased|gssapi/x } @ways;
 }
 
@@ -81,7 +79,7 @@ sub sudo_by_password {
 
 sub node_logins {
     my %password = with_password();
-    # A stand-alone host has no cluster members.
+    # The logins from outside are told also while the cluster file system is down.
     my $members = eval { membership() };
     my @others = $members ? grep { $_ ne $members->{here} } sort keys %{ $members->{node} } : ();
     my @nodes;

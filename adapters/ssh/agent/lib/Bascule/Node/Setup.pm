@@ -10,6 +10,7 @@ use Digest::SHA ();
 use Fcntl qw(O_NOFOLLOW O_NONBLOCK O_RDONLY S_ISLNK S_ISREG S_IWGRP S_IWOTH);
 
 use Bascule::Access::KeyLines qw(fingerprint key_line);
+use Bascule::Access::SshdSettings qw(sshd_settings);
 use Bascule::Answers qw(false flag true visible);
 use Bascule::Commands qw(command failure_reason);
 use Bascule::Exporter qw(import);
@@ -49,7 +50,9 @@ sub bot_keys {
 sub sshd_facts {
     my ($user) = @_;
     my $said = command('sshd', ['-T', '-C', "user=$user,host=localhost,addr=127.0.0.1"], { wait => 15, limit => 262_144 });
-    my %fact = map { /\A(permitrootlogin|authorizedkeysfile|forcecommand|permittty|allowtcpforwarding|x11forwarding)[ ](.*)\z/xs ? ($1 => visible($2, 300)) : () } split /\n/x, $said->{out};
+    my $settings = sshd_settings($said->{out});
+    my @told = grep { $settings->{$_} } qw(permitrootlogin authorizedkeysfile forcecommand permittty allowtcpforwarding x11forwarding);
+    my %fact = map { $_ => visible("@{ $settings->{$_} }", 300) } @told;
     return %fact ? \%fact : { unreadable => failure_reason($said) };
 }
 
