@@ -1,5 +1,6 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest, GuestDetail } from '../../src/core/cluster/cluster.ts';
+import { askGuestAgent } from '../../src/core/cluster/vm-addresses.ts';
 import { canonicalIp } from '../../src/core/network/ip-addresses.ts';
 import { isUnusedDisk } from '../../src/core/pve/volumes.ts';
 import { capitalize } from '../../src/core/text/format.ts';
@@ -7,7 +8,6 @@ import { mapWithLimit } from '../../src/core/waiting/slices.ts';
 import { visibleGuestNamer } from '../cards/guest-names.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { readAllAddresses } from '../guest/current-address.ts';
-import { askGuestAgent } from '../guest/vm-addresses.ts';
 import { interruptedBy } from './changes/interruptions.ts';
 import { guestsStillRunning, MOST_FOR_GUEST, MOST_NAMED } from './gateway.ts';
 

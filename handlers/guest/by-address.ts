@@ -1,5 +1,6 @@
 import { toMs } from '../../src/core/basics/time-units.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
+import { askGuestAgent } from '../../src/core/cluster/vm-addresses.ts';
 import type { AddressHolders, CommandOption, ReadContext } from '../../src/core/commands/command.ts';
 import { canonicalIp } from '../../src/core/network/ip-addresses.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
@@ -8,7 +9,6 @@ import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { defineOption } from '../options/define.ts';
 import { readGuest } from '../options/guests.ts';
 import { readAllAddresses } from './current-address.ts';
-import { askGuestAgent } from './vm-addresses.ts';
 
 /** This file finds the guests of one cluster that have an address, in their settings or inside. */
 

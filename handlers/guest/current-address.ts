@@ -1,10 +1,10 @@
 import type { ClusterReader, GuestDetail } from '../../src/core/cluster/cluster.ts';
+import { readAgentAddresses } from '../../src/core/cluster/vm-addresses.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
 import { canonicalIp, type IpFamily } from '../../src/core/network/ip-addresses.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { asksForAddress } from './guest-networks.ts';
 import { readLeasedAddresses, readTakenAddresses } from './taken-addresses.ts';
-import { readAgentAddresses } from './vm-addresses.ts';
 
 /** Where a guest is reached, or why that is not known. A leased address came by DHCP or SLAAC, and may change. */
 export type CurrentAddress =

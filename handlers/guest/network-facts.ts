@@ -1,5 +1,6 @@
 import type { CardFact, Fact } from '../../src/core/chat/card.ts';
 import type { ClusterReader, GuestDetail, NetworkCard } from '../../src/core/cluster/cluster.ts';
+import { type AgentAddresses, askGuestAgent } from '../../src/core/cluster/vm-addresses.ts';
 import type { ReadContext } from '../../src/core/commands/command.ts';
 import { canonicalIp } from '../../src/core/network/ip-addresses.ts';
 import { untyped } from '../../src/core/text/card-text.ts';
@@ -7,7 +8,6 @@ import { listAtMost } from '../../src/core/text/format.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { asksForAddress } from './guest-networks.ts';
 import { readLeasedAddresses } from './taken-addresses.ts';
-import { type AgentAddresses, askGuestAgent } from './vm-addresses.ts';
 
 const MAX_ADDRESSES = 8;
 

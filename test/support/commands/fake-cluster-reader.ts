@@ -24,6 +24,7 @@ import type {
 import type { GuestSetting, StoredVolume } from '../../../src/core/cluster/guest-settings.ts';
 import type { GuestSetup, TagRules } from '../../../src/core/cluster/guests.ts';
 import type { LoadSample } from '../../../src/core/cluster/load-history.ts';
+import type { StorageServer } from '../../../src/core/cluster/storage-servers.ts';
 import type { ProxmoxTask } from '../../../src/core/cluster/tasks.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
@@ -51,6 +52,8 @@ export interface FakeWorld {
   storages: Record<string, Storage[]>;
   /** By the id of the storage. */
   diskServers?: Record<string, string>;
+  /** The storages that a guest or a node serves, as the running bot remembers them. */
+  storageServers?: StorageServer[];
   /** Only a storage that is asked itself shows that it is not active any more. */
   haveStoragesJustFailed?: boolean;
   templates: Record<string, CtTemplate[]>;
@@ -554,6 +557,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
         .map((backup) => ({ protected: false, ...backup }));
     },
     poolFill: async () => new Map(),
+    storageServers: async () => world.storageServers ?? [],
     diskServers: async () => new Map(Object.entries(world.diskServers ?? {})),
     zfsPools: async () =>
       new Map([

@@ -1,14 +1,13 @@
 import { z } from 'zod';
-import { toMs } from '../../src/core/basics/time-units.ts';
-import type { Guest, GuestDetail } from '../../src/core/cluster/cluster.ts';
-import { reachableAddresses } from '../../src/core/cluster/networks.ts';
-import type { ReadContext } from '../../src/core/commands/command.ts';
-import { Failed } from '../../src/core/failure.ts';
-import { canonicalIp, networkHolds, parseIpAddress, parseIpInNetwork } from '../../src/core/network/ip-addresses.ts';
-import type { NodeReader } from '../../src/core/node-program/nodes.ts';
-import { AGENT_SKIPPED } from '../../src/core/pve/guest-agent.ts';
-import { within } from '../../src/core/waiting/within.ts';
-import { type Attempt, attempt } from '../cluster/reading/attempt.ts';
+import { toMs } from '../basics/time-units.ts';
+import { Failed } from '../failure.ts';
+import { canonicalIp, networkHolds, parseIpAddress, parseIpInNetwork } from '../network/ip-addresses.ts';
+import type { NodeReader } from '../node-program/nodes.ts';
+import { AGENT_SKIPPED } from '../pve/guest-agent.ts';
+import { asOptional } from '../waiting/bystanders.ts';
+import { within } from '../waiting/within.ts';
+import type { ClusterReader, Guest, GuestDetail } from './cluster.ts';
+import { reachableAddresses } from './networks.ts';
 
 /** Loopback, link-local, "this network", multicast and above: the first two are where a machine keeps its own secrets. */
 export const NO_MACHINES = ['127.0.0.0/8', '169.254.0.0/16', '0.0.0.0/8', '224.0.0.0/3'];
@@ -18,6 +17,9 @@ export function isInNetworks(address: string, networks: readonly string[]): bool
   return networks.map(parseIpInNetwork).some((network) => ip && network && networkHolds(network, ip));
 }
 
+/** The addresses, or the reason why there are none. */
+type Reported = { readonly value: readonly string[] } | { readonly failed: string };
+
 const factsSchema = z.object({ addresses: z.array(z.ipv4()) });
 
 /**
@@ -26,11 +28,15 @@ const factsSchema = z.object({ addresses: z.array(z.ipv4()) });
  */
 export async function readAgentAddresses(
   { node, vmid }: Guest,
-  nodes: NodeReader,
-): Promise<Attempt<readonly string[]>> {
-  const answers = await attempt(() => nodes.systemFacts(node, { vmaddresses: { vmid } }));
-  if ('failed' in answers) return answers;
-  const answer = answers.value['vmaddresses'];
+  nodes: Pick<NodeReader, 'systemFacts'>,
+): Promise<Reported> {
+  const answer = await asOptional(() => nodes.systemFacts(node, { vmaddresses: { vmid } })).then(
+    (answers) => answers['vmaddresses'],
+    (error: unknown) => {
+      if (!(error instanceof Failed)) throw error;
+      return { state: 'failed' as const, why: error.why };
+    },
+  );
   if (answer?.state !== 'ok') return { failed: answer?.why ?? `${node} gave no answer` };
   const facts = factsSchema.safeParse(answer.facts);
   if (!facts.success) return { failed: `the answer of ${node} has an unknown form` };
@@ -45,16 +51,18 @@ const AGENT_PATIENCE_OVER_SSH = 3;
 const MAY_NOT_ASK_AGENT =
   'the bot may not ask its guest agent. That needs VM.GuestAgent.Audit on Proxmox VE 9, or SSH to the node';
 
-export type AgentAddresses = Attempt<readonly string[]> & { readonly agent?: 'frozen' | 'skipped' };
+export type AgentAddresses = Reported & { readonly agent?: 'frozen' | 'skipped' };
+
+export interface AgentWays {
+  readonly reader: Pick<ClusterReader, 'vmInterfaces'>;
+  readonly nodes?: Pick<NodeReader, 'has' | 'systemFacts'> | undefined;
+}
 
 /**
  * Finds the addresses of a running VM for a card. The token comes first, since it is quicker and also learns those of
  * IPv6. The node's program asks where the token may not, and around a freeze.
  */
-export async function askGuestAgent(
-  vm: GuestDetail,
-  { reader, nodes }: Pick<ReadContext, 'reader' | 'nodes'>,
-): Promise<AgentAddresses> {
+export async function askGuestAgent(vm: GuestDetail, { reader, nodes }: AgentWays): Promise<AgentAddresses> {
   if (!vm.hasAgent) return { failed: 'QEMU Guest Agent is off in its options' };
   const askByToken = async (): Promise<AgentAddresses | 'not allowed'> => {
     try {
@@ -76,7 +84,7 @@ export async function askGuestAgent(
   const answer: AgentAddresses | 'not allowed' =
     (await within(toMs(AGENT_PATIENCE), askByToken())) ?? lateAgent(AGENT_PATIENCE);
   if (answer !== 'not allowed' && answer.agent !== 'skipped') return answer;
-  if (!nodes.has(vm.node)) return answer === 'not allowed' ? { failed: MAY_NOT_ASK_AGENT } : answer;
+  if (!nodes?.has(vm.node)) return answer === 'not allowed' ? { failed: MAY_NOT_ASK_AGENT } : answer;
   const overSsh =
     (await within(toMs(AGENT_PATIENCE_OVER_SSH), readAgentAddresses(vm, nodes))) ?? lateAgent(AGENT_PATIENCE_OVER_SSH);
   return answer === 'not allowed' || 'value' in overSsh ? overSsh : answer;

@@ -1,0 +1,59 @@
+import { canonicalIp } from '../network/ip-addresses.ts';
+import { isUnusedDisk } from '../pve/volumes.ts';
+import type { ClusterReader, Guest, GuestDetail } from './cluster.ts';
+
+/**
+ * A Backup Server or a NAS often runs as a guest, or on a node. Its storage then cannot be read while that is down.
+ * The data may still lie elsewhere, as on a share behind the Backup Server, so this never proves a loss.
+ */
+export interface StorageServer {
+  readonly storage: string;
+  /** The server as the storage's settings name it: an address or a name. */
+  readonly host: string;
+  /** The node that is the server, or that has its guest now. */
+  readonly node: string;
+  /** It is undefined if the server is the node itself, or a guest that the reader may not see. */
+  readonly guest?: Pick<Guest, 'vmid' | 'type' | 'name' | 'status'> | undefined;
+  readonly isHiddenGuest?: true;
+}
+
+/** A reader that is not a running bot's knows of none. */
+export const readStorageServers = async (reader: ClusterReader): Promise<readonly StorageServer[]> =>
+  (await reader.storageServers?.()) ?? [];
+
+export const serverOfStorage = (servers: readonly StorageServer[], id: string | undefined): StorageServer | undefined =>
+  servers.find(({ storage }) => storage === id);
+
+export function withoutHiddenServers(servers: readonly StorageServer[], visible: ReadonlySet<number>): StorageServer[] {
+  return servers.map(({ guest, ...server }) =>
+    guest && !visible.has(guest.vmid) ? { ...server, isHiddenGuest: true } : { ...server, guest },
+  );
+}
+
+/** `103 keeper on pve2`, `a guest on pve2` or `pve2`. */
+export function nameOfStorageServer({ guest, isHiddenGuest, node }: StorageServer): string {
+  if (guest) return `${guest.vmid} ${guest.name} on ${node}`;
+  return isHiddenGuest ? `a guest on ${node}` : node;
+}
+
+/** Whether a storage's server is the machine with this name and these addresses. Names are compared without their domain. */
+export function isHostOf(host: string, name: string, addresses: readonly (string | undefined)[]): boolean {
+  const address = canonicalIp(host);
+  if (address) return addresses.some((written) => canonicalIp(written) === address);
+  return host.toLowerCase().split('.')[0] === name.toLowerCase().split('.')[0];
+}
+
+/** Containers also get at a storage by a bind mount of the folder in which their node has it. */
+export const hasDiskOn = ({ volumes }: Pick<GuestDetail, 'volumes'>, id: string): boolean =>
+  volumes.some(
+    ({ key, storage, volid }) =>
+      !isUnusedDisk({ key }) && (storage === id || `${volid}/`.startsWith(`/mnt/pve/${id}/`)),
+  );
+
+/** By the id of each network storage for disks or backups, its server. */
+export async function readStorageHosts(reader: ClusterReader): Promise<ReadonlyMap<string, string>> {
+  const [forDisks, forBackups] = await Promise.all([reader.diskServers(), reader.backupStorages()]);
+  const hosts = new Map(forDisks);
+  for (const { id, settings } of forBackups) if (settings['server']) hosts.set(id, settings['server']);
+  return hosts;
+}
