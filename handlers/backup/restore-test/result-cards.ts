@@ -1,4 +1,5 @@
 import { checkResultOf, wereUnitsListed } from '../../../src/core/backups/backup-test-script.ts';
+import { whyNotStarted } from '../../../src/core/backups/restore-tests/not-started.ts';
 import {
   agentOfCopy,
   BOOT_WAIT_OF_TEST_MINUTES,
@@ -14,7 +15,7 @@ import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { resultCard } from '../../cards/change-cards.ts';
 import { missingFromCopyLines, restoredGuestType } from '../../guest/restore/copy-cards.ts';
 import type { CopyIntent } from '../../guest/restore/intent.ts';
-import { INIT_LINES_NEED_ROOT, summarizeRawLineKeys } from '../../guest/restore/left-out.ts';
+import { summarizeRawLineKeys } from '../../guest/restore/left-out.ts';
 
 export type TestIntent = CopyIntent & {
   /** When the backup was made, in words. */
@@ -73,11 +74,6 @@ const missingImageLines = ({ missingImages = [], node }: TestIntent): string[] =
     (volid) =>
       `The copy was started without its CD, since ${node} lacks ${volid}. The original needs that too: while the CD is in its drive, it does not start.`,
   );
-
-export function whyNotStarted({ lacksMemory, node, tied }: TestIntent): string {
-  if (lacksMemory) return `${node} has too little free memory`;
-  return tied.length > 0 ? `the copy would share ${tied.join(', ')} with the original` : INIT_LINES_NEED_ROOT;
-}
 
 function describeFailedUnits(result: unknown): string | undefined {
   const { failedUnits = [], mounts = [], uncompared = [] } = checkResultOf(result);

@@ -27,7 +27,7 @@ async function readStandings(guests: readonly TestedGuest[], { alerts, clock, re
   const isExpected = ({ guest, record }: TestStanding) =>
     record?.failure && isAccepted(exceptions, failedTestOutcome(guest, record.failure));
   const open = failed.filter((standing) => !isExpected(standing));
-  return { isScheduled: tests.isScheduled, standings, failed, open, scene: { now: clock.now(), zone } };
+  return { isScheduled: tests.isScheduled, standings, open, scene: { now: clock.now(), zone } };
 }
 
 export async function withTestsOfAll(
@@ -38,10 +38,14 @@ export async function withTestsOfAll(
 ): Promise<Card> {
   const detailOf = new Map(details.map((detail) => [detail.vmid, detail]));
   const known = guests.map((guest) => ({ ...guest, mac: detailOf.get(guest.vmid)?.mac }));
-  const { isScheduled, standings, failed, open, scene } = await readStandings(known, context);
+  const { isScheduled, standings, open, scene } = await readStandings(known, context);
+  // Without a schedule, a guest that nobody has tested is nothing to report.
+  const cutShort = standings.filter(
+    ({ record, obstacle }) => record?.failure || obstacle || record?.passed?.proof === 'unpacked',
+  );
   const summary = isScheduled
     ? bootSummary(standings, scene)
-    : { lines: linesAtMost(unprovenLines(failed, scene), MAX_FAILURE_LINES), details: [] };
+    : { lines: linesAtMost(unprovenLines(cutShort, scene), MAX_FAILURE_LINES), details: [] };
   const folded = [...summary.details, ...bootedGuestLines(standings, scene.now)];
   const isOnlyProblem = open.length > 0 && card.tone !== 'warning';
   const hasBooted = standings.some(({ record }) => record?.bootedAt);

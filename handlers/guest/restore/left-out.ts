@@ -20,8 +20,6 @@ export function rawLinesAddedSince(current: GuestSetup | undefined, archived: Gu
 export const needsInitLines = ({ rawLines = [] }: GuestSetup): boolean =>
   rawLines.some(({ key, value }) => /^lxc\.init\.(uid|gid|cwd)$/.test(key) && value !== '0' && value !== '/');
 
-export const INIT_LINES_NEED_ROOT = 'its program needs a user or working folder that only root can restore';
-
 export const ID_MAP_LINE = /^lxc\.id_?map\b/;
 
 export const displayRawLines = (lines: readonly RawLxcLine[]): readonly string[] => lines.map(maskRawLxcLine);

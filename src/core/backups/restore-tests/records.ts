@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { DAY, toMs } from '../../basics/time-units.ts';
 import type { RequestRecord } from '../../plans/request.ts';
+import { whyStoredTestWasNotStarted } from './not-started.ts';
 import { deadlineOf, END_HOUR, PROOFS, provesAtLeast, type TestVerdict } from './verdict.ts';
 
 /** What the tests of each guest have shown. Times are epoch milliseconds. */
@@ -15,8 +16,15 @@ export const recordSchema = z.object({
   /** When the last test ended that passed or failed. */
   testedAt: z.number().optional(),
   bootedAt: z.number().optional(),
-  /** The last test that passed. */
-  passed: z.object({ at: z.number(), proof: z.enum(PROOFS), backupAt: z.number().optional() }).optional(),
+  /** The last test that passed. `notStarted` says why it has only unpacked the backup. */
+  passed: z
+    .object({
+      at: z.number(),
+      proof: z.enum(PROOFS),
+      backupAt: z.number().optional(),
+      notStarted: z.string().optional(),
+    })
+    .optional(),
   /** The last failure, until a test proves what it lacked. `count` is how many tests have failed since the first. */
   failure: z
     .object({
@@ -96,9 +104,10 @@ export function withTest(earlier: TestRecord | undefined, test: EndedTest, verdi
   }
   // A test that looks less far, or at an older backup, does not disprove a failure.
   const isDisproved = failure && disproves(verdict, failure) && backupAt >= failure.backupAt;
+  const notStarted = verdict.proof === 'unpacked' ? whyStoredTestWasNotStarted(plan.intent) : undefined;
   return {
     ...record,
-    passed: { at, proof: verdict.proof, backupAt },
+    passed: { at, proof: verdict.proof, backupAt, ...(notStarted && { notStarted }) },
     bootedAt: provesAtLeast(verdict.proof, 'booted') ? at : record.bootedAt,
     failure: isDisproved ? undefined : failure,
   };

@@ -52,7 +52,8 @@ export function describeStanding({ record, obstacle }: TestStanding, { now, zone
   const lastBoot = bootedAt === undefined ? '' : `; last booted ${when(bootedAt)}`;
   if (obstacle !== undefined) return `not tested: ${obstacle}${lastBoot}`;
   if (passed?.proof === 'started') return `restored and started ${when(passed.at)}, boot not checked${lastBoot}`;
-  if (passed?.proof === 'unpacked') return `unpacked ${when(passed.at)}, no start tried${lastBoot}`;
+  const why = passed?.notStarted === undefined ? '' : `: ${passed.notStarted}`;
+  if (passed?.proof === 'unpacked') return `unpacked ${when(passed.at)}, no start tried${why}${lastBoot}`;
   return bootedAt === undefined ? 'not tested yet' : `last booted ${when(bootedAt)}`;
 }
 

@@ -229,7 +229,10 @@ test('a missing ISO image is ejected from the copy alone, and a hook script lets
   await world.alice.reads('Backup test PASSED', 'lacks local:iso/gone.iso', 'The original needs that too');
   expect(world.guest(100)?.config['ide2']).toBe(ide2);
   await runs(world, 'backup test 110');
-  await world.alice.reads('Backup unpacks, no start tried', 'would share hookscript');
+  await world.alice.reads('Backup unpacks, no start tried', 'would share the hook script');
+  await world.restart();
+  await world.alice.says('backup list');
+  await world.alice.reads(', no start tried: the copy would share the hook script');
 });
 
 test('an older backup that fails its test does not mark the newer ones', async () => {
