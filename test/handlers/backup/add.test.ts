@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import type { Failed } from '../../../src/core/failure.ts';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { actionsOf, cluster, said } from './job-plans.ts';
 
@@ -25,4 +26,26 @@ test.each([
   [{ storage: 'local-zfs' }, 'takes no backups'],
 ])('backup add refuses %o', async (options, why) => {
   expect((await refusalOf('backup add', options, cluster())).why).toContain(why);
+});
+
+test.each(['metabase', 'Metabase'])(
+  'backup add %s asks whether that guest is meant, and its line is for it alone',
+  async (job) => {
+    const { why, next } = await refusalOf('backup add', { job, storage: 'backups' }, cluster());
+    expect(why).toContain('Do you mean CT 110 metabase?');
+    expect(next).toContain(`{root}backup add storage:backups job:${job} vmid:110. `);
+    expect(next).toContain('{root}backup cover vmid:110');
+    const plan = await planOf('backup add', { job, storage: 'backups', vmid: '110' }, cluster());
+    expect(plan.intent).toMatchObject({ guests: ['110 metabase'] });
+  },
+);
+
+test('the buttons of that question keep what was typed, and one takes all guests without a job', async () => {
+  const typed = { job: 'metabase', schedule: 'sat 03:00', storage: 'backups', keep: '4 weekly' };
+  const { offers } = (await planOf('backup add', typed, cluster()).catch((error) => error)) as Failed;
+  const plans = await Promise.all(offers.map(({ command, options }) => planOf(command, options, cluster())));
+  expect(plans.map(({ intent }) => intent)).toMatchObject([
+    { job: 'metabase', guests: ['110 metabase'], keep: '4 weekly', schedule: expect.stringContaining('03:00') },
+    { job: 'metabase', guests: ['110 metabase', '200 win'], keep: '4 weekly' },
+  ]);
 });
