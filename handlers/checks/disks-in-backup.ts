@@ -12,7 +12,7 @@ import {
   nodePathsNotRestored,
   nodePathsNotRestoredLines,
 } from '../guest/restore/left-out.ts';
-import { isRestore, type PlannedRestore, readPlannedRestores } from './changes/restores.ts';
+import { isRestore, type PlannedRestore, readPlannedRestores, restoreCommandText } from './changes/restores.ts';
 
 /** A backup may lack the data of a disk, and never holds that of a bind mount. */
 export const disksInBackupCheck = defineCheck({
@@ -35,7 +35,8 @@ function assertNoNodePaths({ archived, asRoot, change, present }: PlannedRestore
   if (paths.length === 0) return;
   const kind = change.type === 'lxc' ? 'bind mounts' : 'disks of its node';
   const why = `The guest has ${kind} (${paths.join(', ')}), and only root can restore them`;
-  throwRefusal('no-privilege', { why, next: cardText`leave overwrite: out to get a copy without them; or ${asRoot}` });
+  const next = cardText`${asRoot}; or restore a copy without them: ${restoreCommandText(change)}`;
+  throwRefusal('no-privilege', { why, next });
 }
 
 /**

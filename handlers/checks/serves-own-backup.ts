@@ -1,5 +1,7 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
 import { throwRefusal } from '../../src/core/failure.ts';
+import { cardText } from '../../src/core/text/card-text.ts';
+import { restoreCommandText } from './changes/restores.ts';
 import { findServedStorages } from './storage-server.ts';
 
 /** A guest is shut down before it is overwritten, and so cannot serve the backup that is to replace it. */
@@ -15,7 +17,8 @@ export const servesOwnBackupCheck = defineCheck({
       if (!storage || !server) continue;
       const { served } = await findServedStorages(guest, new Map([[storage.id, server]]), context);
       const why = `The guest serves the storage ${storage.id}, so its backup could not be read after the shutdown`;
-      if (served.length > 0) throwRefusal('conflict', { why, next: 'leave overwrite: out to get a copy' });
+      const next = cardText`restore a copy: ${restoreCommandText({ type: guest.type, vmid, backup })}`;
+      if (served.length > 0) throwRefusal('conflict', { why, next });
     }
     return {};
   },

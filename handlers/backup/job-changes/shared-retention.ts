@@ -35,7 +35,7 @@ export async function retentionBesideOtherJobs(
   const others = await readRules(jobsOnStorage(jobs, guests, storage), guests, stores);
   const keep = typed ?? others[0]?.keep;
   if (keep === undefined || others.every((other) => isSameRule(other.keep, keep))) return keep;
-  return refuseDifferentRules(keep, others, storage);
+  return refuseDifferentRules(keep, others, storage, typed !== undefined);
 }
 
 const isSameRule = (one: BackupRetention, other: BackupRetention): boolean =>
@@ -94,11 +94,17 @@ function describeConflict(keep: BackupRetention, others: readonly OtherJob[], st
   return { why, inWords, offers, commands };
 }
 
-function refuseDifferentRules(keep: BackupRetention, others: readonly OtherJob[], storage: string): never {
+function refuseDifferentRules(
+  keep: BackupRetention,
+  others: readonly OtherJob[],
+  storage: string,
+  isTyped: boolean,
+): never {
   const { why, inWords, offers, commands } = describeConflict(keep, others, storage);
+  const again = isTyped ? 'leave keep: out' : 'ask again';
   const next =
     offers.length === 0
       ? `leave keep: out, since ${inWords} includes your rule. Or choose another storage:`
-      : cardText`let one job keep both: ${commands}. If you then still need this job, leave keep: out. Or choose another storage:`;
+      : cardText`let one job keep both: ${commands}. If you then still need this job, ${again}. Or choose another storage:`;
   return throwRefusal('conflict', { why, next, offers });
 }

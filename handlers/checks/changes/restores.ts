@@ -5,6 +5,7 @@ import type { CardText } from '../../../src/core/chat/card.ts';
 import type { GuestSetup } from '../../../src/core/cluster/guests.ts';
 import { setAsideLine } from '../../../src/core/operations/guest/set-aside.ts';
 import { readOriginalOfCopy } from '../../../src/core/pve/copy-notes.ts';
+import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { restoreAsRootLine } from '../../guest/restore/root-commands.ts';
 
@@ -41,6 +42,14 @@ export async function readPlannedRestores(
     return [{ change, archived, present, isCopy, asRoot }];
   });
   return (await Promise.all(restores)).flat();
+}
+
+/** A check runs under several commands, so it advises a whole one, and no option of what was typed. */
+export function restoreCommandText(
+  { type, vmid, backup }: Pick<CreationChange, 'type' | 'vmid' | 'backup'>,
+  more: Readonly<Record<string, string>> = {},
+): CardText {
+  return commandText(`${GUEST_NOUN[type]} restore`, { vmid, from: backup ?? 'latest', ...more });
 }
 
 /** The old config is set aside, as the bot would do it, so the restore needs no force. */

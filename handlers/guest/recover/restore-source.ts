@@ -57,7 +57,7 @@ export async function readRestoreSource(
   const fitting = candidates.filter((node) => !whyArchitectureDiffers(all, guest.node, node));
   const offers = await askEach(fitting.length > 0 ? fitting : candidates, async (node) => {
     const [lost, storages] = await Promise.all([readConfig(guest, node, context), context.everything.storages(node)]);
-    assertNoSharedDisks(setupOfLostGuest(lost), storages);
+    assertNoSharedDisks(setupOfLostGuest(lost), storages, wanted.from !== undefined);
     return {
       node,
       lost,
@@ -115,12 +115,14 @@ async function readConfig({ node: from, type, vmid }: Guest, node: string, { nod
  * A restore would give the guest older data, or none, in place of a disk that is whole. It also enters that disk as unused,
  * and a cloud-init drive on a shared storage makes it fail (qemu-server 9.2).
  */
-function assertNoSharedDisks({ volumes }: GuestSetup, storages: readonly Storage[]): void {
+function assertNoSharedDisks({ volumes }: GuestSetup, storages: readonly Storage[], isFromTyped: boolean): void {
   const isShared = (id: string | undefined) => storages.some((storage) => storage.id === id && storage.shared);
   const shared = volumes.filter((one) => isShared(one.storage) && !isUnusedDisk(one) && !isIsoImage(one.volid));
   if (shared.length === 0) return;
+  const ids = [...new Set(shared.map(({ storage }) => storage))].join(' and ');
+  const next = isFromTyped ? 'leave from: out' : `bring the storage ${ids} back, then ask again`;
   if (volumes.filter(isAttachedDisk).every(({ storage }) => isShared(storage)))
-    throwRefusal('conflict', { why: 'All its disks are on shared storage, and lack nothing', next: 'leave from: out' });
+    throwRefusal('conflict', { why: 'All its disks are on shared storage, and lack nothing', next });
   throwRefusal('conflict', {
     why: `It is not restored in its place, since that would lose what it has on shared storage: ${shared.map(diskLabel).join(', ')}`,
     next: cardText`wait for its node, or restore a copy: ${asCode('{root}backup list')}`,

@@ -7,18 +7,23 @@ import { builtInMemory, layoutsToSuit, nextVmLayout, roundUpToModules, type VmLa
 
 type Fault = { readonly why: string; readonly next: CardText } | undefined;
 
+/** `set` and `vm resize` each lack the other's options, so a VM that exists is advised a whole command. */
+type Advise = (command: 'set' | 'vm resize', option: string, value: string | number) => CardText;
+
 export function findLayoutFault(
-  { status, vmid }: Pick<Guest, 'status' | 'vmid'>,
+  { status, vmid, isNew }: Pick<Guest, 'status' | 'vmid'> & { readonly isNew?: true },
   settings: GuestSettings,
   values: Readonly<Record<string, string>>,
 ): Fault {
   const next = nextVmLayout(settings, values);
   const layouts = layoutsToSuit(status !== 'stopped' && 'memory' in values, settings, next);
+  const advise: Advise = (command, option, value) =>
+    isNew ? `${option}:${value}` : commandText(command, { vmid, [option]: value });
   return (
     coresFault(next) ??
     balloonFault(vmid, settings, values, next.memory) ??
-    layouts.map((layout) => memoryModulesFault(layout, next.memory)).find((fault) => fault !== undefined) ??
-    numaFault(next)
+    layouts.map((layout) => memoryModulesFault(layout, next.memory, advise)).find((fault) => fault !== undefined) ??
+    numaFault(next, advise)
   );
 }
 
@@ -62,12 +67,12 @@ function balloonFault(
   };
 }
 
-function memoryModulesFault(layout: VmLayout, mib: number): Fault {
+function memoryModulesFault(layout: VmLayout, mib: number, advise: Advise): Fault {
   if (!layout.hotplug) return undefined;
   if (!layout.numa || layout.numaNodes.length > 0)
     return {
       why: 'The VM would not start: its memory hotplug needs NUMA switched on, without NUMA nodes set by hand',
-      next: 'set numa:yes, or hotplug: without memory',
+      next: cardText`use ${advise('set', 'numa', 'yes')}, or leave memory out of ${advise('set', 'hotplug', '…')}`,
     };
   if (mib > layout.maxMemory)
     return {
@@ -79,13 +84,16 @@ function memoryModulesFault(layout: VmLayout, mib: number): Fault {
   const needs = mib < builtInMemory(layout) ? `at least ${formatMiB(fitting)}` : 'a size of whole memory modules';
   return {
     why: `With ${mib} MiB memory the VM would not start: with memory hotplug it needs ${needs}`,
-    next: `give it memory:${fitting}`,
+    next: cardText`use ${advise('vm resize', 'memory', fitting)}`,
   };
 }
 
-function numaFault({ hotplug, memory, numa, numaNodes, hugePageSize, sockets }: VmLayout): Fault {
+function numaFault({ hotplug, memory, numa, numaNodes, hugePageSize, sockets }: VmLayout, advise: Advise): Fault {
   if (!numa && hugePageSize > 1)
-    return { why: 'The VM would not start: its huge pages need NUMA', next: 'set numa:yes' };
+    return {
+      why: 'The VM would not start: its huge pages need NUMA',
+      next: cardText`use ${advise('set', 'numa', 'yes')}`,
+    };
   if (!numa || hotplug) return undefined;
   if (numaNodes.length > 0) {
     const total = numaNodes.reduce((sum, node) => sum + node.memory, 0);
@@ -101,6 +109,6 @@ function numaFault({ hotplug, memory, numa, numaNodes, hugePageSize, sockets }: 
   const pages = hugePageSize > 1 ? ` in huge pages of ${formatMiB(hugePageSize)}` : '';
   return {
     why: `With ${memory} MiB memory the VM may not start: that cannot be shared evenly among ${countOf(sockets, 'NUMA node')}${pages}`,
-    next: `give it memory:${Math.ceil(memory / step) * step}`,
+    next: cardText`use ${advise('vm resize', 'memory', Math.ceil(memory / step) * step)}`,
   };
 }

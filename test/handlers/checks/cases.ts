@@ -85,6 +85,21 @@ function lost(vmid: number, node: string, volume: string, config: Readonly<Recor
   return [{ vmid: String(vmid) }, arrange, { nodes, outage: { fencedAt: NOW / 1000 - 600 } }];
 }
 
+/** The node of that guest is off, and it has only a backup. */
+function lostWithBackup(vmid: number, node: string, config: Readonly<Record<string, string>>): Normal {
+  const nodes = fakeNodes(['ovh4'], {
+    lostGuest: async () => ({ quorate: true, member: false, config, digest: 'a'.repeat(40) }),
+    zfsSnapshots: async () => zfsOf([], vmid),
+    dryRun: async () => ({ would: [] }),
+  });
+  const arrange = (world: FakeWorld) => {
+    backedUp(vmid)(world);
+    withNodesOff(world, node);
+    world.jobs = [];
+  };
+  return [{ vmid: String(vmid) }, arrange, { nodes, outage: { fencedAt: NOW / 1000 - 600 } }];
+}
+
 function withProxy(published: boolean): Around {
   const site = { domain: 'wiki.example.org', guest: 103, owner: 'BC:24:11:00:01:03', address: '10.1.0.103' };
   const sites = published ? [{ ...site, port: 8080, marker: 'bascule:r-1', https: true, edited: false }] : [];
@@ -122,6 +137,11 @@ const more: Readonly<Record<string, Normal>> = {
     rootfs: 'local-zfs:subvol-117-disk-0,size=8G',
     net0: 'name=eth0,bridge=vmbr0,hwaddr=BC:24:11:00:01:17,ip=10.1.0.117/24',
   }),
+  'ct recover, from its backup': lostWithBackup(117, 'ovh2', {
+    hostname: 'wiki',
+    rootfs: 'local-zfs:subvol-117-disk-0,size=8G',
+    net0: 'name=eth0,bridge=vmbr0,hwaddr=BC:24:11:00:01:17,ip=10.1.0.117/24',
+  }),
   'ct resize': [{ vmid: '103', memory: '8192', disk: '+10G' }, nothing],
   'ct restore': [{ vmid: '110' }, backedUp(110)],
   'ct restore, started with network': [{ vmid: '110', start: 'yes', network: 'yes' }, backedUp(110)],
@@ -148,6 +168,11 @@ const more: Readonly<Record<string, Normal>> = {
   'set, of its pool': [{ vmid: '110', pool: 'web' }, maySet],
   'set, of its address': [{ vmid: '103', address: '10.1.0.240' }, all(maySet, withCard)],
   'vm recover': lost(200, 'ovh3', 'vm-200-disk-0', {
+    name: 'win',
+    scsi0: 'local-zfs:vm-200-disk-0,size=32G',
+    net0: 'virtio=BC:24:11:00:02:00,bridge=vmbr0',
+  }),
+  'vm recover, from its backup': lostWithBackup(200, 'ovh3', {
     name: 'win',
     scsi0: 'local-zfs:vm-200-disk-0,size=32G',
     net0: 'virtio=BC:24:11:00:02:00,bridge=vmbr0',

@@ -11,7 +11,7 @@ const SHORT = [risk('node-memory', 103, 'only 44 GiB')];
 // biome-ignore format: this is a table
 test.each<Row>([
   ['takes all cores of the node', resize(103, { cores: 16 }), NOTHING],
-  ['refuses one more', resize(103, { cores: 17 }), refused('conflict', 'has 16 cores, not 17. Next: choose cores:16 ')],
+  ['refuses one more', resize(103, { cores: 17 }), refused('conflict', 'has 16 cores, not 17. Next: give it no more than that: {root}ct resize vmid:103 cores:16 ')],
   ['multiplies by the sockets', resize(200, { cores: 6 }), refused('conflict', 'not 18 (3 sockets with 6 each)', 'cores:5 '), vmHas({ sockets: '3' })],
   ['adds up the changes of one guest', [resize(200, { sockets: 2 }), resize(200, { cores: 9 }), resize(103, { cores: 1 })], refused('conflict', 'not 18')],
   ['counts the pending cores of a VM whose memory changes', resize(200, { memory: 4096 }), refused('conflict', 'not 17'), vmHas({ cores: { now: '2', next: '17' } })],

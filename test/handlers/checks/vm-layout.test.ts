@@ -35,7 +35,7 @@ test.each<Row>([
   ['minds the hotplug that a running VM still has', vmMemory(1600), refused('conflict', 'modules'), hotplugEnds],
   ['does not for a stopped one', vmMemory(1600), NOTHING, hotplugEnds, guest(200, { status: 'stopped' })],
   ['takes memory that two sockets share evenly', vmMemory(1002), NOTHING, vmHas({ numa: '1', sockets: '2' })],
-  ['refuses an odd size for them', vmMemory(1001), refused('conflict', '2 NUMA nodes. Next: give it memory:1002'), vmHas({ numa: '1', sockets: '2' })],
+  ['refuses an odd size for them', vmMemory(1001), refused('conflict', '2 NUMA nodes. Next: use {root}vm resize vmid:200 memory:1002'), vmHas({ numa: '1', sockets: '2' })],
   ['counts in huge pages', vmMemory(1002), refused('conflict', 'huge pages of 2 MiB', 'memory:1004'), vmHas({ numa: '1', sockets: '2', hugepages: '2' })],
   ['says nothing of a container', memory(512), NOTHING, world({ settings: { 103: { balloon: { now: '1024' } } } })],
   ['minds that hotplug only where the memory changes', resize(200, { cores: 2 }), NOTHING, vmHas({ ...hotplug, hotplug: { now: 'memory', next: 'disk' }, memory: '1600' })],

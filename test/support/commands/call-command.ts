@@ -33,6 +33,7 @@ import type { Intent, Plan } from '../../../src/core/plans/plan.ts';
 import type { Defaults } from '../../../src/core/site/house-rules.ts';
 import type { KeptRecord, KeptRecords } from '../../../src/core/store/kept-records.ts';
 import { cardWithPrefix } from '../../../src/messages/command-prefix.ts';
+import { misfitAdvice } from '../oracles/option-advice.ts';
 import { noteText } from '../platforms/garbled-text.ts';
 import { type FakeWorld, fakeView, NOW } from './fake-cluster-reader.ts';
 import { fakeNodes } from './fake-nodes.ts';
@@ -256,7 +257,16 @@ export async function planOf(
   around: Around = {},
 ): Promise<Plan<Intent>> {
   const command = commandNamed(name) as ChangeCommand;
-  return makeCheckedPlan(command, parse(command, given), planContext(world, around), checks).catch(noteTitle);
+  return makeCheckedPlan(command, parse(command, given), planContext(world, around), checks).catch((error) => {
+    expectFittingAdvice(error, command, given);
+    return noteTitle(error);
+  });
+}
+
+export function expectFittingAdvice(error: unknown, command: Command, given: object): void {
+  if (!(error instanceof Failed)) return;
+  const misfits = misfitAdvice(plainFailure(error.failure), command, Object.keys(given));
+  if (misfits.length > 0) throw new Error(misfits.join('\n'));
 }
 
 /** A refusal must have got its title by the time it leaves a command. */

@@ -3,7 +3,7 @@ import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { type Failed, plainFailure } from '../../../src/core/failure.ts';
 import { isApiCall } from '../../../src/core/plans/plan.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
-import { commandNamed, parse } from './call-command.ts';
+import { commandNamed, expectFittingAdvice, parse } from './call-command.ts';
 import { orRefusal } from './outcomes.ts';
 import { all, contextOf, type Given, planWith, type Scenario, scenarioWith } from './scenario.ts';
 
@@ -44,7 +44,13 @@ export async function expectOutcome(ask: (scenario: CommandScenario) => unknown,
 export async function expectPlan(name: string, expected: unknown, ...given: Given[]) {
   const command = commandNamed(name) as ChangeCommand;
   const ask = async (scenario: CommandScenario) => {
-    const plan = planWith(await command.plan(parse(command, scenario.options), contextOf(scenario)));
+    const draft = async () => command.plan(parse(command, scenario.options), contextOf(scenario));
+    const plan = planWith(
+      await draft().catch((error) => {
+        expectFittingAdvice(error, command, scenario.options);
+        throw error;
+      }),
+    );
     const preview = command.preview(plan);
     return {
       ...plan,

@@ -1,15 +1,14 @@
 import { anywhere, job } from '../../../support/commands/fake-cluster-reader.ts';
-import type { Danger } from '../danger.ts';
+import { type Danger, isRecovery } from '../danger.ts';
 
 /** The guest came from another node by a failover, and its job has not run since. */
 export const danger: Danger = {
   arrange({ change, guest, plan, world }) {
-    if (!guest) return false;
+    // A recovery keeps the newer data by its own steps.
+    if (!guest || isRecovery(plan)) return false;
     const { vmid, node } = guest;
     const others = world.nodes.map(({ name }) => name).filter((name) => name !== node);
     if (change.kind === 'start') {
-      // A recovery keeps the newer data by its own steps.
-      if (plan.command.endsWith(' recover')) return false;
       const sid = `${guest.type === 'qemu' ? 'vm' : 'ct'}:${vmid}`;
       world.services = [{ sid, node, crmState: 'stopped', requested: 'stopped' }];
       world.homes = [{ ...anywhere(sid), balancing: { whileRunning: false, onStart: true } }];

@@ -5,5 +5,5 @@ export const danger: Danger = {
     const isVm = 'type' in scenario.change && scenario.change.type === 'qemu';
     return changeBackup(scenario, { setup: isVm ? { devices: [{ key: 'hostpci0' }] } : { unprivileged: false } });
   },
-  said: /as root on \w+: (pct restore|qmrestore) /,
+  said: /as root on \w+: (.* && )?(pct restore|qmrestore) /,
 };

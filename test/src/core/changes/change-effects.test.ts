@@ -42,6 +42,7 @@ const TABLE: readonly Row[] = [
   [['ssh sync'], ['gives-access', 'ends-access'], []],
   // These are needed just when a node has failed.
   [['replication disable', 'replication keep', ...both('recover')], ['ends-failover', 'keeps-data'], ['quorum']],
+  [both('recover, from its backup'), ['adds-size'], ['quorum']],
   [['replication abort'], ['keeps-data'], []],
   [['replication enable'], [], ['quorum']],
   // Backup jobs belong to the cluster.

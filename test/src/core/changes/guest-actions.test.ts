@@ -30,6 +30,7 @@ const COUNTS_AS: Readonly<Record<string, Readonly<Record<number, string>>>> = {
   clone: { 100: 'ct.create! ct.restore!', 103: 'ct.restore! snapshot.create' },
   'clone, of a VM': { 100: 'vm.create! vm.restore!', 200: 'vm.restore!' },
   'ct recover': { 117: 'ct.recover! ct.start replication.disable' },
+  'ct recover, from its backup': { 117: 'ct.recover! ct.restore! ct.start' },
   'ct restore, in its place': { 110: 'backup.run ct.destroy!! ct.start' },
   'disk add': { 103: 'ct.resize' },
   'disk add, to a VM': { 200: 'vm.resize' },
@@ -57,6 +58,7 @@ const COUNTS_AS: Readonly<Record<string, Readonly<Record<number, string>>>> = {
   'ssh sync': { 103: 'ssh.grant!', 110: 'ssh.revoke' },
   'vm create': { 100: 'ssh.grant!' },
   'vm recover': { 200: 'replication.disable vm.recover! vm.start' },
+  'vm recover, from its backup': { 200: 'vm.recover! vm.restore!' },
   'vm restore, in its place': { 200: 'backup.run vm.destroy!!' },
 };
 

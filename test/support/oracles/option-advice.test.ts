@@ -1,0 +1,22 @@
+import { expect, test } from 'vitest';
+import { commandNamed } from '../commands/call-command.ts';
+import { misfitAdvice } from './option-advice.ts';
+
+test.each([
+  ['leave overwrite: out to get a copy', [], /has no option overwrite:/],
+  ['choose another storage:', [], /has no option storage:/],
+  ['leave from: out', [], /was typed without from:/],
+  ['ask again without target:pve1', [], /was typed without target:/],
+  ['leave out from: and target:', ['target'], /^$/],
+  ['leave from: out', ['from'], /^$/],
+  ['add from:latest', [], /^$/],
+  ['restore a copy: {root}ct restore vmid:102 overwrite:no', [], /^$/],
+  ['choose another node: ovh1', [], /^$/],
+])('“%s” after ct recover with %j is judged as %s', (next, typed, expected) => {
+  expect(misfitAdvice({ why: 'It cannot', next }, commandNamed('ct recover'), typed).join()).toMatch(expected);
+});
+
+test('the advice for each of several obstacles counts', () => {
+  const failure = { why: '1. It cannot.\n→ add down:yes', next: 'fix all of these' };
+  expect(misfitAdvice(failure, commandNamed('ct recover'), [])).toHaveLength(1);
+});

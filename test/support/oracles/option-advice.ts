@@ -1,0 +1,41 @@
+import { commands } from '../../../handlers/index.ts';
+import { ownOptionName } from '../../../src/commands/unknown-option.ts';
+import type { Command } from '../../../src/core/commands/command.ts';
+import type { PlainFailure } from '../../../src/core/failure.ts';
+
+/** Advice such as `add down:yes` or `leave from: out` speaks of the line that was typed, and must fit it. */
+
+const OPTION_NAMES = new Set(commands.flatMap(({ options }) => Object.keys(options)));
+/** The parser adds these to the commands that they fit. */
+for (const name of ['cluster', 'at', 'reason', 'except', 'tag', 'pool']) OPTION_NAMES.delete(name);
+
+/** The options of a whole command belong to that. */
+const WHOLE_COMMAND = /(?:\{root\}|\/pve )[\w-]+(?: [a-z]+(?![\w:]))?(?: (?:…|\d\S*|[a-z0-9]+:(?:"[^"]*"|\S*)))*/g;
+/** Before a space, a colon is more often punctuation. */
+const OPTION = /(?<=^|[\s(])([a-z0-9]+):(?=\S|$| out\b| or\b| and\b)/g;
+const LEFT_OUT = /\bleave ([^.;]*?:\S*) out\b|\b(?:leave out|without) ((?:[a-z0-9]+:\S*(?: and | or | )?)+)/g;
+
+const optionsIn = (text: string): readonly string[] =>
+  [...text.matchAll(OPTION)].map(([, name = '']) => name).filter((name) => OPTION_NAMES.has(name));
+
+/** Says what is wrong with the advice of a refusal. `typed` names the options that were given. */
+export function misfitAdvice(
+  { why, next }: Pick<PlainFailure, 'why' | 'next'>,
+  command: Pick<Command, 'name' | 'options'>,
+  typed: readonly string[],
+): readonly string[] {
+  // A refusal with several obstacles has the advice for each behind an arrow.
+  const advice = [...why.split('\n').filter((line) => line.startsWith('→')), next];
+  const own = (name: string) => ownOptionName(command, name);
+  const wasTyped = (name: string) => typed.map(own).includes(own(name));
+  return advice.flatMap((sentence) => {
+    const prose = sentence.replaceAll(WHOLE_COMMAND, 'COMMAND');
+    const lacking = optionsIn(prose).filter((name) => !Object.hasOwn(command.options, own(name)));
+    const leftOut = [...prose.matchAll(LEFT_OUT)].map(([, one, several]) => optionsIn(one ?? several ?? ''));
+    const untyped = leftOut.filter((names) => names.length > 0 && !names.some(wasTyped));
+    return [
+      ...lacking.map((name) => `${command.name} has no option ${name}:, but advises “${sentence}”`),
+      ...untyped.map((names) => `${command.name} was typed without ${names.join(':, ')}:, but advises “${sentence}”`),
+    ];
+  });
+}
