@@ -31,6 +31,7 @@ import {
 import type { RunnerParts } from './runner-hooks.ts';
 import { reopenTestsInDoubt, stopOverdueTests, stopScheduledTests } from './scheduled-tests.ts';
 import { PlanRun } from './sequence/run.ts';
+import { RoomWatch } from './steps/room-watch.ts';
 import { RemovalPutOff } from './undo/test-copy.ts';
 
 const PLAN_WAS_ALTERED =
@@ -46,6 +47,7 @@ const scriptKey = (run: string): string => `script of ${run}`;
 /** Runs approved requests, one at a time for each guest, and resumes what an earlier process left. It never plans. */
 export class Runner {
   readonly #parts: RunnerParts;
+  readonly #roomWatch = new RoomWatch();
   readonly #running = new Map<string, AdmittedRun & { readonly ended: Promise<void> }>();
   /** The keys are the requests, and the tasks and scripts to overrule, that are not tried again yet. */
   readonly #postponedAt = new Map<string, number>();
@@ -188,7 +190,7 @@ export class Runner {
       // limits count from the later approval.
       const begun = (await this.#parts.store.request(request.id)) ?? request;
       if (planFingerprint(begun.plan) !== begun.fingerprint) return await this.#endInDoubt(begun, PLAN_WAS_ALTERED);
-      const parts = { ...this.#parts, onLocksFreed: () => void this.wake() };
+      const parts = { ...this.#parts, roomWatch: this.#roomWatch, onLocksFreed: () => void this.wake() };
       await new PlanRun(parts, begun, this.#stop.signal, await this.#whyCutOff(begun)).finish();
       this.#removalsPutOff.delete(request.id);
     } catch (error) {

@@ -34,6 +34,7 @@ import { containerCreateRules } from './lxc-rules.ts';
 import { beforeCreation } from './next-id.ts';
 import { startGuestAsCaller } from './power.ts';
 import { diskBytesInOptions, openArchive, requireArchiveAccess, requireRestoredBridges } from './restore-archive.ts';
+import { unpackInto } from './unpacking.ts';
 
 /**
  * POST /nodes/N/lxc with `restore=1` restores a container from a backup: as a new one, or with `force=1` over the
@@ -145,14 +146,13 @@ async function restoreFromArchive(
     run.log(`restoring '${archive}' now..`);
     const storage = call.state.storages.get(backup.storage);
     run.log(`extracting archive '${storage?.path ?? ''}/dump/${archive.split('/').at(-1)}'`);
-    await run.pass(0.6, 'unpacking');
+    await unpackInto(allocated[0], backup, run, 0.6);
     requireAllChunks(backup, run);
   } catch (error) {
     for (const { volid, node } of allocated) world.dropVolume(volid, node);
     throw error;
   }
   const [root] = allocated;
-  if (root) root.used = Math.min(root.size, backup.used * 2.5);
   run.log(`Total bytes read: ${root?.used ?? 0} (${Math.round((root?.used ?? 0) / MIB)}MiB, 237MiB/s)`);
   run.log('merging backed-up and given configuration..');
   world.reports.beforeChange(guest);

@@ -49,6 +49,7 @@ import {
   requireRestoredBridges,
 } from './restore-archive.ts';
 import { requireRightsForFirstTags } from './tags.ts';
+import { unpackInto } from './unpacking.ts';
 
 /** POST /nodes/N/qemu with `archive` restores a VM from a backup (qemu-server 9.1, source). */
 
@@ -162,10 +163,9 @@ async function restoreFromArchive(
       diskLines[key] = [volume.volid, ...options].join(',');
     }
     run.log(`restore vma archive: vma extract -v -r /var/tmp/vzdumptmp1.fifo ${archive}`);
-    await run.pass(0.7, 'unpacking');
-    requireAllChunks(backup, run);
     const root = allocated.find(({ volid }) => !isCloudInitDrive(volid));
-    if (root) root.used = Math.min(root.size, backup.used * 2.5);
+    await unpackInto(root, backup, run, 0.7);
+    requireAllChunks(backup, run);
     call.world.reports.beforeChange(guest);
     guest.config = { ...mergeConfig(call, archived), ...diskLines };
     setIdentity(world, guest, identity);

@@ -13,7 +13,7 @@ export interface TaskRun {
   /**
    * Lets `share` of a task's usual time pass. `stage` names the point, so that a test can kill the task there.
    * Rejects when the task is interrupted (clean up!); never comes back when it is killed.
-   * Where a test has made the stage slow, `progress` words a line for each percent.
+   * Where a test has made the stage slow, `progress` is called at each percent, and may word a line.
    */
   pass(share: number, stage?: string, progress?: Progress): Promise<void>;
   wait(ms: number): Promise<void>;
@@ -21,7 +21,7 @@ export interface TaskRun {
   whenKilled(listener: () => void): void;
 }
 
-export type Progress = (percent: number, seconds: number) => string;
+export type Progress = (percent: number, seconds: number) => string | undefined;
 
 export type TaskWork = (run: TaskRun) => Promise<void>;
 
@@ -172,7 +172,8 @@ export class SimulatedTasks {
       // After a jump of the clock, the log catches up at once.
       const leftMs = begunAt + elapsedMs - clock.now();
       if (leftMs > 0) await this.#sleep(task, controls, leftMs);
-      if (progress) task.log.push(progress(percent, Math.round(toSeconds(elapsedMs))));
+      const line = progress?.(percent, Math.round(toSeconds(elapsedMs)));
+      if (line !== undefined) task.log.push(line);
     }
   }
 

@@ -4,6 +4,7 @@ import { openMembers } from '../../../src/core/alerts/members.ts';
 import type { News } from '../../../src/core/alerts/news.ts';
 import { hasTrait, isKind, kindInfo } from '../../../src/core/alerts/news-kinds.ts';
 import { exceeds } from '../../../src/core/alerts/severity.ts';
+import { RESTORE_FILL_LIMIT } from '../../../src/core/backups/restore-room.ts';
 import type { TestDeadline } from '../../../src/core/backups/restore-tests/verdict.ts';
 import { MIB } from '../../../src/core/basics/byte-units.ts';
 import { HOUR } from '../../../src/core/basics/time-units.ts';
@@ -76,7 +77,7 @@ function whyStorageGetsTooFull({ archived, backup, copy, detail, room }: Resolve
     backup.size,
     sizes.reduce((sum, size) => sum + size, 0),
   );
-  const level = defaults.storageFull ?? DEFAULT_STORAGE_FULL;
+  const level = Math.min(defaults.storageFull ?? DEFAULT_STORAGE_FULL, RESTORE_FILL_LIMIT);
   if ((total - free + needs) / total < level) return undefined;
   return `The copy needs up to ${formatBytes(needs)} of space, which would fill ${id} of ${copy.node} beyond its warning level of ${formatPercent(level)}`;
 }

@@ -32,7 +32,7 @@ import { newerBackupFacts } from '../restore/pick-backup.ts';
 import { setupOfLostGuest } from './guest-config.ts';
 import type { RecoverIntent, RecoveryRequest } from './intent.ts';
 import type { GuestReplica } from './replicas.ts';
-import { type Claim, choosePlace, growthDangers, readPossiblePlaces, unpackedSize } from './restore-place.ts';
+import { type Claim, placeRestore, readPossiblePlaces, unpackedSize } from './restore-place.ts';
 import { describeTestOf, findLacks, type RestoreSource, readRestoreSource } from './restore-source.ts';
 import { emptyDriveStep } from './start-obstacles.ts';
 
@@ -94,14 +94,7 @@ export async function chooseRestore(
   if (!isOwnBackup(source.backup) && joint)
     throwRefusal('conflict', { why: 'Its backup may be that of another guest', next: adviceToName(guest) });
   const places = await readPossiblePlaces(guest, source, context);
-  let risks: readonly PlanDanger[] = [];
-  const choose = async (ofRestores: readonly Claim[]): Promise<Claim> => {
-    const earlier = [...ofReplicas, ...ofRestores];
-    const best = choosePlace(guest.type, places, earlier, previous?.intent.to);
-    risks = growthDangers(best, earlier);
-    return best;
-  };
-  const place = await (joint?.inTurn(choose) ?? choose([]));
+  const { place, risks } = await placeRestore(guest.type, places, { approved: previous?.intent.to, ofReplicas }, joint);
   const missing = await findMissingImages(source.archived.setup, place.node, context.everything);
   const mayEmpty =
     missing.length > 0 && (await tokenHasPrivilege(context, 'VM.Config.CDROM', `/vms/${guest.vmid}`, guest.pool));

@@ -1,4 +1,5 @@
 import { nextStep } from '../../../src/core/alerts/advice.ts';
+import { STORAGE_FULL } from '../../../src/core/backups/restore-room.ts';
 import { roundUpToMinute } from '../../../src/core/basics/time-units.ts';
 import type { CardText, CommandOffer } from '../../../src/core/chat/card.ts';
 import type { CardWithOffers, PlanPreview } from '../../../src/core/commands/command.ts';
@@ -99,6 +100,15 @@ export function failedRestoreCard(plan: Recovery, run: RunRecord): CardWithOffer
   if (rowOf(run, STARTED_AT_HOME_ROW)?.state === 'done') return { title, tone: 'bad', lines };
   const options = { vmid: target.id, ...proofOption(plan) };
   const retry = { label: `Retry ${target.id}`, command, options };
+  if (failed.result === STORAGE_FULL) {
+    const says = cardText`make room on ${plan.intent.to} and recover ${target.id} again, or choose another node with ${asCode('target:')}`;
+    return {
+      title,
+      tone: 'bad',
+      lines: [...lines, nextStep({ id: 'recover-again', says, needs: [] })],
+      offers: [retry],
+    };
+  }
   const orOlder = older
     ? cardText`, or try the backup before it with ${asCode(`from:${older}`)}`
     : '. It has no older backup';

@@ -1,10 +1,20 @@
 import type { ArchivedGuest, Backup } from '../../../src/core/backups/backups.ts';
+import {
+  describeFillLimit,
+  judgeRestoreRoom,
+  leastDataOf,
+  needOfRestore,
+  type RestoreNeed,
+  type RoomVerdict,
+  roomForRestores,
+  sumOfNeeds,
+} from '../../../src/core/backups/restore-room.ts';
+import { chooseSureOnesFirst } from '../../../src/core/changes/joint-plan.ts';
 import type { Guest, Node, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { throwRefusal } from '../../../src/core/failure.ts';
 import type { GuestType, PlanDanger } from '../../../src/core/plans/plan.ts';
 import { isArm } from '../../../src/core/pve/processors.ts';
-import { hasTrait } from '../../../src/core/pve/storage-types.ts';
 import { diskContentType, isCloudInitDrive } from '../../../src/core/pve/volumes.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { scoreBackupHarm } from '../../backup/losses/harm-by-node.ts';
@@ -13,7 +23,6 @@ import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
 import { freeMemoryOf } from '../placement/hardware.ts';
 import { obstacleKind } from '../placement/verdict.ts';
 import { disksOnStorages } from '../restore/copy-parameters.ts';
-import { leavesTooLittleRoom } from '../restore/storage.ts';
 import { checkCanBeRecoveredOn, memoryOfLostGuest } from './guest-config.ts';
 import type { RestoreSource } from './restore-source.ts';
 
@@ -26,12 +35,9 @@ export interface Claim {
   readonly disks: readonly DiskClaim[];
 }
 
-export interface DiskClaim {
+export interface DiskClaim extends RestoreNeed {
   readonly key: string;
   readonly storage: Storage;
-  /** What the restore writes, and what the disk may grow to. */
-  readonly needs: number;
-  readonly size: number;
 }
 
 export interface PossiblePlace extends Claim {
@@ -43,7 +49,7 @@ export interface PossiblePlace extends Claim {
   readonly backupHarm: number;
 }
 
-/** Nothing says how much a compressed archive holds. This is a usual ratio for zstd. */
+/** Nothing says how much a compressed archive holds. This usual ratio for zstd serves only to estimate the time. */
 const UNPACKED_PER_BYTE = 2;
 
 export function unpackedSize({ size, volid }: Backup, archived: ArchivedGuest): number {
@@ -69,15 +75,13 @@ export function claimDisks(
   if (!other) return [];
   const keepsOwn = type === 'lxc' || own.every(Boolean);
   const total = disks.reduce((sum, { size }) => sum + size, 0);
+  const targets = disks.map((_, index) => (keepsOwn && own[index]) || other);
+  // The size of an archive cannot be divided among storages.
+  const leastData = new Set(targets).size > 1 ? 0 : leastDataOf(backup);
   return disks.map(({ key, size }, index) => {
-    const storage = (keepsOwn && own[index]) || other;
+    const storage = targets[index] ?? other;
     const share = total > 0 ? size / total : 1 / disks.length;
-    return {
-      key,
-      storage,
-      size,
-      needs: hasTrait(storage.type, 'thick') ? size : share * unpackedSize(backup, archived),
-    };
+    return { key, storage, ...needOfRestore(storage, size || unpackedSize(backup, archived), share * leastData) };
   });
 }
 
@@ -125,25 +129,37 @@ async function whyDriveCollides(
   return left && `${node} has an old cloud-init drive of it, which root removes with: pvesm free ${left}`;
 }
 
-/** Sums up what these guests put on one storage of a node. */
-function sumOn(claims: readonly Claim[], node: string, { id, shared }: Storage, what: 'needs' | 'size'): number {
+/** What these guests put on one storage of a node. */
+function needsOn(claims: readonly Claim[], node: string, { id, shared }: Storage): readonly RestoreNeed[] {
   const disks = claims.filter((claim) => shared || claim.node === node).flatMap((claim) => claim.disks);
-  return disks.reduce((sum, disk) => sum + (disk.storage.id === id ? disk[what] : 0), 0);
+  return disks.filter((disk) => disk.storage.id === id);
 }
 
-/** A thin storage that fills up stops the guests that have survived too. */
+function findStorageWhere(verdict: RoomVerdict, place: Claim, earlier: readonly Claim[]): Storage | undefined {
+  const verdictOf = (storage: Storage) => judgeRestoreRoom(storage, needsOn([...earlier, place], place.node, storage));
+  return place.disks.find(({ storage }) => verdictOf(storage) === verdict)?.storage;
+}
+
 function whyNoRoom(place: Claim, earlier: readonly Claim[]): string | undefined {
-  for (const { storage } of place.disks) {
-    const { free, id, type } = storage;
-    const [own, ofOthers] = [[place], earlier].map((claims) => sumOn(claims, place.node, storage, 'needs'));
-    const needs = (own ?? 0) + (ofOthers ?? 0);
-    if (free === undefined || (hasTrait(type, 'thick') ? needs <= free : !leavesTooLittleRoom(storage, needs)))
-      continue;
-    const reserve = needs <= free ? '. The rest is too little for the guests that run there' : '';
-    const beside = ofOthers ? `, of which the other guests take ${formatBytes(ofOthers)}` : '';
-    return `It needs ${formatBytes(own ?? 0)}, and ${id} of ${place.node} has ${formatBytes(free)} free${beside}${reserve}`;
-  }
-  return undefined;
+  const storage = findStorageWhere('does-not-fit', place, earlier);
+  if (!storage) return undefined;
+  const { free = 0, id } = storage;
+  const own = sumOfNeeds(needsOn([place], place.node, storage));
+  const ofOthers = sumOfNeeds(needsOn(earlier, place.node, storage)).least;
+  const atLeast = own.least < own.most ? 'at least ' : '';
+  const needs = own.least > 0 ? `${atLeast}${formatBytes(own.least)}` : 'room';
+  const beside = ofOthers ? `, of which the other guests take ${formatBytes(ofOthers)}` : '';
+  const reserve = own.least + ofOthers <= free ? '. The rest is too little for the guests that run there' : '';
+  return `It needs ${needs}, and ${id} of ${place.node} has ${formatBytes(free)} free${beside}${reserve}`;
+}
+
+/** By how much the disks may outgrow their storages. It is 0 where they surely fit. */
+function possibleShortfall(place: Claim, earlier: readonly Claim[]): number {
+  const shortfalls = place.disks.map(({ storage }) => {
+    const { most } = sumOfNeeds(needsOn([...earlier, place], place.node, storage));
+    return most - (roomForRestores(storage) ?? most);
+  });
+  return Math.max(0, ...shortfalls);
 }
 
 const memoryLeft = ({ freeMemory = Infinity, node }: PossiblePlace, earlier: readonly Claim[]): number =>
@@ -158,7 +174,7 @@ function whyNoMemory(type: GuestType, place: PossiblePlace, earlier: readonly Cl
 
 /**
  * Chooses among the places that fit beside the `earlier` guests, in this order: fewest drawbacks, the approved node, memory
- * left, least harm to its backups, and fewest restores, since those of one node wait for each other.
+ * left, most room, least harm to its backups, and fewest restores, since those of one node wait for each other.
  */
 export function choosePlace(
   type: GuestType,
@@ -172,6 +188,7 @@ export function choosePlace(
     ...place.drawbacks,
     Number(place.node !== approved),
     Number(place.memory > memoryLeft(place, earlier)),
+    possibleShortfall(place, earlier),
     place.backupHarm,
     earlier.filter(({ node, disks }) => node === place.node && disks.length > 0).length,
   ];
@@ -182,16 +199,26 @@ export function choosePlace(
 }
 
 export function growthDangers(place: Claim, earlier: readonly Claim[]): readonly PlanDanger[] {
-  const { node } = place;
-  const full = place.disks.find(
-    ({ storage }) => sumOn([...earlier, place], node, storage, 'size') > (storage.free ?? Infinity),
-  );
-  if (!full) return [];
-  const { free = 0, id } = full.storage;
-  return [
-    {
-      code: 'may-not-fit',
-      says: `The restored disks may outgrow the ${formatBytes(free)} that ${id} of ${node} has free.`,
-    },
-  ];
+  const storage = findStorageWhere('may-not-fit', place, earlier);
+  if (!storage) return [];
+  const says = `The restored disks may outgrow the ${formatBytes(storage.free ?? 0)} that ${storage.id} of ${place.node} has free.`;
+  return [{ code: 'may-not-fit', says: `${says} ${describeFillLimit()}` }];
+}
+
+/** Chooses the place of one restore. Of several, those that surely fit get their room first. */
+export async function placeRestore(
+  type: GuestType,
+  places: readonly PossiblePlace[],
+  { approved, ofReplicas }: { readonly approved: string | undefined; readonly ofReplicas: readonly Claim[] },
+  joint: PlanContext['joint'],
+): Promise<{ readonly place: Claim; readonly risks: readonly PlanDanger[] }> {
+  let risks: readonly PlanDanger[] = [];
+  const choose = (ofRestores: readonly Claim[]) => {
+    const earlier = [...ofReplicas, ...ofRestores];
+    const choice = choosePlace(type, places, earlier, approved);
+    risks = growthDangers(choice, earlier);
+    return { choice, isSure: risks.length === 0 };
+  };
+  const { choice } = joint ? await chooseSureOnesFirst<Claim>(joint, choose) : choose([]);
+  return { place: choice, risks };
 }

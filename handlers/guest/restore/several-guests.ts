@@ -1,3 +1,12 @@
+import {
+  describeFillLimit,
+  judgeRestoreRoom,
+  leastDataOf,
+  needOfRestore,
+  type RestoreNeed,
+  sumOfNeeds,
+} from '../../../src/core/backups/restore-room.ts';
+import { chooseSureOnesFirst } from '../../../src/core/changes/joint-plan.ts';
 import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
@@ -6,7 +15,6 @@ import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import type { InPlaceIntent } from './intent.ts';
-import { leavesTooLittleRoom } from './storage.ts';
 
 /** `restore` takes a list only of guests whose numbers are free, as on a host that was installed anew. It destroys nothing. */
 
@@ -26,14 +34,11 @@ export function assertMayBeInList(guest: Guest, gone: boolean, overwrite: boolea
     });
 }
 
-interface Claim {
+interface Claim extends RestoreNeed {
   readonly place: string;
-  /** The least that it needs, and the most to which its disks may grow. */
-  readonly least: number;
-  readonly most: number;
 }
 
-/** Each guest fits by itself. Only those that no longer fit beside the earlier ones are refused. */
+/** Each guest fits by itself. Those that surely fit get their room first, and only one that surely does not is refused. */
 export async function withRoomForAll(
   plan: PlanBody<InPlaceIntent>,
   guest: Guest,
@@ -50,29 +55,28 @@ export async function withRoomForAll(
   const given = changesOfPlan(plan).find((change) => change.kind === 'create')?.given['storage'];
   const storage = storages.find(({ id }) => id === (given ?? disks[0]?.storage));
   if (storage?.free === undefined) return plan;
+  const listed = found.find(({ volid }) => volid === backup);
+  const fullSize = disks.reduce((sum, { size }) => sum + size, 0);
   const own: Claim = {
     place: storage.shared ? storage.id : `${storage.id} of ${node}`,
-    least: found.find(({ volid }) => volid === backup)?.size ?? 0,
-    most: disks.reduce((sum, { size }) => sum + size, 0),
+    ...needOfRestore(storage, fullSize, listed ? leastDataOf(listed) : 0),
   };
   const free = `${own.place} has ${formatBytes(storage.free)} free`;
-  let most = 0;
-  await joint.inTurn<Claim>(async (earlier) => {
+  const { isSure } = await chooseSureOnesFirst<Claim>(joint, (earlier) => {
     const claims = [...earlier.filter(({ place }) => place === own.place), own];
-    const least = claims.reduce((sum, claim) => sum + claim.least, 0);
-    most = claims.reduce((sum, claim) => sum + claim.most, 0);
-    if (!leavesTooLittleRoom(storage, least)) return own;
+    const verdict = judgeRestoreRoom(storage, claims);
+    if (verdict !== 'does-not-fit') return { choice: own, isSure: verdict === 'fits' };
     return fail('conflict', {
       what: `${guestLabel(guest)} was not restored`,
-      why: `Together the guests need at least ${formatBytes(least)}, and ${free}`,
+      why: `Together the guests need at least ${formatBytes(sumOfNeeds(claims).least)}, and ${free}`,
       next: 'ask for fewer guests, free space there, or choose another storage: or node:',
     });
   });
   const { risks = [] } = plan;
-  if (most <= storage.free || risks.some(({ code }) => code === 'may-not-fit')) return plan;
+  if (isSure || risks.some(({ code }) => code === 'may-not-fit')) return plan;
   const tight: PlanDanger = {
     code: 'may-not-fit',
-    says: `Together the restored disks may outgrow their storage: ${free}.`,
+    says: `Together the restored disks may outgrow their storage: ${free}. ${describeFillLimit()}`,
   };
   return { ...plan, risks: [...risks, tight] };
 }

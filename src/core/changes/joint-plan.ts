@@ -1,6 +1,7 @@
 import { MINUTE } from '../basics/time-units.ts';
 import type { Guest } from '../cluster/guests.ts';
 import type { ChangeCommand, CommandOptions, ParsedOptions, PlanContext } from '../commands/command.ts';
+import type { JointPlanning } from '../commands/command-contexts.ts';
 import { Failed } from '../failure.ts';
 import type { PlanDangerCode } from '../plans/danger-codes.ts';
 import { joinMembers, membersOfPlan } from '../plans/members.ts';
@@ -76,6 +77,30 @@ export async function makeJointPlan(
 const awaitedBootSeconds = (plans: readonly Plan[]): number =>
   plans.slice(0, -1).filter(({ steps }) => steps.some(rebootAwaitedBy)).length * 3 * MINUTE;
 
+/** In a recovery, replicas choose first, then the restores that surely fit, and then the rest. */
+const ROUNDS = 3;
+
+export interface RoomChoice<T> {
+  readonly choice: T;
+  /** It has room whatever it and the earlier ones turn out to need. */
+  readonly isSure: boolean;
+}
+
+/** Makes a choice in turn. A guest that may not fit chooses again after the others, so that it takes nobody's room. */
+export async function chooseSureOnesFirst<T>(
+  joint: JointPlanning,
+  choose: (earlier: readonly T[]) => RoomChoice<T>,
+): Promise<RoomChoice<T>> {
+  const sure = await joint.inTurn<T | undefined>(async (earlier) => {
+    const { choice, isSure } = choose(earlier);
+    return isSure ? choice : undefined;
+  });
+  if (sure !== undefined) return { choice: sure, isSure: true };
+  const ofSureOnes = await joint.afterOthers<T>();
+  const choice = await joint.inTurn<T>(async (earlier) => choose([...ofSureOnes, ...earlier]).choice);
+  return { choice, isSure: false };
+}
+
 type Outcome = PlannedGuest | RefusedGuest;
 
 /** All are planned at once on one reader. They wait for each other only where they use `context.joint`. */
@@ -84,29 +109,30 @@ function planMembers(members: readonly MemberRequest[], context: PlanContext, ch
   const open = members.map((member) => ({
     ...member,
     drafted: Promise.withResolvers<readonly PlanChange[]>(),
-    /** Its choice in the first round, and in that of the guests which let the others go first. */
-    chosen: [Promise.withResolvers<readonly unknown[]>(), Promise.withResolvers<readonly unknown[]>()] as const,
+    /** Its choice in each round. A guest that lets the others go first moves on to the next one. */
+    chosen: Array.from({ length: ROUNDS }, () => Promise.withResolvers<readonly unknown[]>()),
   }));
   const changes = Promise.all(open.map(({ drafted }) => drafted.promise)).then((lists) => lists.flat());
-  const choicesOf = async (some: typeof open, round: 0 | 1) =>
-    (await Promise.all(some.map(({ chosen }) => chosen[round].promise))).flat();
+  const choicesOf = async (some: typeof open, round: number) =>
+    (await Promise.all(some.map(({ chosen }) => chosen[round]?.promise ?? []))).flat();
 
   const outcomes = open.map(async ({ command, values, guest, drafted, chosen }, index): Promise<Outcome> => {
-    let round: 0 | 1 = 0;
+    let round = 0;
     // Nobody may be left waiting for a guest that was refused, or that had nothing to choose.
     const release = () => {
       for (const { resolve } of [drafted, ...chosen]) resolve([]);
     };
-    async function inTurn<T>(choose: (earlier: readonly T[]) => Promise<T>): Promise<T> {
-      const choice = await choose((await choicesOf(open.slice(0, index), round)) as T[]);
-      chosen[round].resolve([choice]);
-      chosen[1].resolve([]);
+    async function inTurn<T>(choose: (earlier: readonly NonNullable<T>[]) => Promise<T>): Promise<T> {
+      const choice = await choose((await choicesOf(open.slice(0, index), round)) as NonNullable<T>[]);
+      if (choice === undefined) return choice;
+      chosen[round]?.resolve([choice]);
+      for (const { resolve } of chosen) resolve([]);
       return choice;
     }
     function afterOthers<T>(): Promise<readonly T[]> {
-      round = 1;
-      chosen[0].resolve([]);
-      return choicesOf(open, 0) as Promise<T[]>;
+      chosen[round]?.resolve([]);
+      round += 1;
+      return choicesOf(open, round - 1) as Promise<T[]>;
     }
     const previous = earlier.find(({ target }) => target.vmid === guest.vmid);
     // Its turn comes last, and has its own checks. Until then, no backup storage holds up the others or voids their approval.
@@ -142,8 +168,11 @@ const isFromBackup = ({ recovery }: Pick<Plan, 'recovery'>): boolean => recovery
 const isOnline = async (node: string | undefined, { everything }: PlanContext): Promise<boolean> =>
   (await everything.nodes()).some(({ name, online }) => name === node && online);
 
-/** A recovery restores guests after all others: by start order, and the small ones first. */
+const mayNotFit = ({ risks }: Plan): boolean => risks.some(({ code }) => code === 'may-not-fit');
+
+/** A recovery restores guests after all others: by start order, and the small ones first. A list begins with those that fit. */
 function compareRestores(a: Plan, b: Plan): number {
+  if (!isFromBackup(a) && !isFromBackup(b)) return Number(mayNotFit(a)) - Number(mayNotFit(b));
   if (!isFromBackup(a) || !isFromBackup(b)) return Number(isFromBackup(a)) - Number(isFromBackup(b));
   const orderOf = ({ recovery }: Plan) => recovery?.startOrder ?? Number.MAX_SAFE_INTEGER;
   return orderOf(a) - orderOf(b) || expectedSecondsOf(a) - expectedSecondsOf(b);

@@ -3,6 +3,7 @@ import { isJointRecovery } from '../queue.ts';
 import { TestCopy } from '../undo/test-copy.ts';
 import { BackupTestCourse } from './backup-test-course.ts';
 import { RecoveryCourse } from './recovery-course.ts';
+import { RestoreListCourse } from './restore-list-course.ts';
 import type { CourseTools, RunCourse } from './run-course.ts';
 import { UsualCourse } from './usual-course.ts';
 
@@ -11,5 +12,8 @@ export function courseOf(tools: CourseTools): RunCourse {
   const { request } = tools.context;
   if (isJointRecovery(request) || restoresInRecovery(request.plan)) return new RecoveryCourse(tools);
   const copy = TestCopy.of(tools.context, tools.journal);
-  return copy ? new BackupTestCourse(tools, copy) : new UsualCourse(tools);
+  if (copy) return new BackupTestCourse(tools, copy);
+  const { members, steps } = request.plan;
+  const restoresSeveral = members !== undefined && steps.some(({ probe }) => probe.kind === 'guest-restored');
+  return restoresSeveral ? new RestoreListCourse(tools) : new UsualCourse(tools);
 }

@@ -84,11 +84,21 @@ export function restoreNodeOf({ plan }: MemberPlan): string | undefined {
   return probe?.kind === 'guest-restored' ? probe.node : undefined;
 }
 
-/** Picks the first of the waiting guests whose restore may begin beside those that are running. */
+const mayNotFit = ({ plan }: MemberPlan): boolean => plan.risks.some(({ code }) => code === 'may-not-fit');
+
+/**
+ * Picks the first of the waiting guests whose restore may begin beside those that are running. One that may not fit waits
+ * for those of its node that surely do, since it could take their room.
+ */
 export function nextToRestore(waiting: readonly MemberPlan[], running: readonly MemberPlan[]): MemberPlan | undefined {
   if (running.length >= RESTORES_AT_ONCE.inAll) return undefined;
   const byNode = Map.groupBy(running, restoreNodeOf);
-  return waiting.find((member) => (byNode.get(restoreNodeOf(member))?.length ?? 0) < RESTORES_AT_ONCE.perNode);
+  const nodesOfSureOnes = new Set([...waiting, ...running].filter((member) => !mayNotFit(member)).map(restoreNodeOf));
+  return waiting.find((member) => {
+    const node = restoreNodeOf(member);
+    if (mayNotFit(member) && nodesOfSureOnes.has(node)) return false;
+    return (byNode.get(node)?.length ?? 0) < RESTORES_AT_ONCE.perNode;
+  });
 }
 
 /** A start usually takes seconds, but one that waits for a missing drive takes five minutes (qemu-server 9.2.6). */

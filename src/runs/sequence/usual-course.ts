@@ -32,7 +32,7 @@ export class UsualCourse implements RunCourse {
       if (steps.hasFailures() && !triesEveryGuest(plan)) break;
       await journal.beginTurn(member.first);
       let endRun = await this.#awaitPreviousBoot(member);
-      endRun ??= (await steps.perform(member, endOf(member))) ?? (await this.#endTurn(member));
+      endRun ??= (await steps.perform(member, endOf(member))) ?? (await this.endTurn(member));
       if (endRun) return endRun;
     }
     return undefined;
@@ -62,7 +62,7 @@ export class UsualCourse implements RunCourse {
     return objection === undefined ? endRun : steps.stop(`the rest was not rebooted: Bascule ${objection}`);
   }
 
-  async #endTurn(member: MemberPlan): Promise<EndRun | undefined> {
+  protected async endTurn(member: MemberPlan): Promise<EndRun | undefined> {
     const { context, journal, steps } = this.tools;
     // An earlier process has gone on to the next guest.
     if (journal.stepRows.some(({ n }) => n >= endOf(member))) return undefined;

@@ -5,6 +5,7 @@ import type { Json } from '../../core/basics/json.ts';
 import type { ClusterWriter, ProbeAnswer, StepTrace } from '../../core/cluster/cluster.ts';
 import type { GuestLookup } from '../../core/cluster/guest-lookup.ts';
 import { Failed } from '../../core/failure.ts';
+import { isRestoreStep } from '../../core/operations/guest/recovery-calls.ts';
 import { currentMember, type MemberPlan } from '../../core/plans/members.ts';
 import { LEFT_ALONE } from '../../core/plans/own-work.ts';
 import { endsTemporaryStep, type PlannedStep } from '../../core/plans/plan.ts';
@@ -14,7 +15,8 @@ import { Interrupted } from '../abort-signal.ts';
 import type { SameGuestCheck } from '../guards/same-guest.ts';
 import { findOverruler } from '../overrule.ts';
 import type { RunnerParts } from '../runner-hooks.ts';
-import type { StepWork } from './journaled-step.ts';
+import type { StepTools, StepWork } from './journaled-step.ts';
+import { type RoomWatch, whyStoppedForRoom } from './room-watch.ts';
 import { withScriptStop } from './script-stop.ts';
 import { performStep } from './step.ts';
 
@@ -24,7 +26,7 @@ const FIRST_UNDO_ROW = 1000;
 export type NumberedSteps = readonly (readonly [n: number, planned: PlannedStep])[];
 
 export interface RunContext {
-  readonly parts: RunnerParts & { onLocksFreed(): void };
+  readonly parts: RunnerParts & { readonly roomWatch: RoomWatch; onLocksFreed(): void };
   readonly request: RequestRecord;
   readonly writer: ClusterWriter;
   readonly guestLookup: GuestLookup;
@@ -39,7 +41,7 @@ export interface RunContext {
  * number `n` is the index of its step in the plan, or the number of an undo row.
  */
 export class RunJournal {
-  readonly #parts: RunnerParts;
+  readonly #parts: RunContext['parts'];
   readonly #request: RequestRecord;
   readonly #context: RunContext;
   #rows: readonly StoredStep[] = [];
@@ -111,6 +113,7 @@ export class RunJournal {
     const allowedWork: StepWork = this.#context.cutOff ? { ...work, repeat: 'never' } : work;
     const { signal } = this.#context;
     const { lost } = work;
+    const planned = this.#request.plan.steps[n];
     const step = performStep(allowedWork, stored ?? this.#pendingRow(n, name, says), {
       writer: this.#context.writer,
       clock: this.#parts.clock,
@@ -119,6 +122,7 @@ export class RunJournal {
       write: (step, kind) => this.write(step, kind),
       hasTask: (upid) => this.#parts.store.hasTask(upid),
       overruledBy: (upid) => findOverruler(this.#parts.store, this.#request.id, upid),
+      ...(planned && isRestoreStep(planned) && this.#toolsOfRestore(planned)),
       hasLeftBackupLock: (guest) => this.#context.guestLookup.hasLeftBackupLock(guest),
       interruptions: (startedAt) => this.#context.sameGuest.interruptions(n, startedAt),
       onLog: (line) => void this.#parts.side.changed(this.#request.id, line).catch(this.#parts.onBroken),
@@ -129,6 +133,13 @@ export class RunJournal {
     const row = await withScriptStop(step, work.call, this.#context);
     if (row !== stored) await this.#parts.side.stepEnded(this.#request, row);
     return row;
+  }
+
+  #toolsOfRestore(planned: PlannedStep): Pick<StepTools, 'watchTask' | 'whyStoppedForRoom'> {
+    return {
+      watchTask: (task, upid) => this.#parts.roomWatch.during(task, planned, upid, this.#context),
+      whyStoppedForRoom: (upid) => whyStoppedForRoom(this.#parts.store, this.#request.id, upid),
+    };
   }
 
   /** The step fails and is not left in doubt, since a run in doubt would hold up the repair of the cluster. */

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { containerServicesOf } from '../../../adapters/simulator/systems/services.ts';
 import { openMembers } from '../../../src/core/alerts/members.ts';
 import { runWithAlerts } from '../../src/monitoring/monitored-world.ts';
-import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { goldenPlan, planOf } from '../../support/commands/call-command.ts';
 import { backup, backupJob, fourNodes, GIB, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
@@ -187,12 +187,15 @@ describe('backup test', () => {
     expect(await jobOfPlan()).toBeUndefined();
   });
 
-  test('is refused where the copy might fill the storage', async () => {
+  test('has the danger where the copy might fill the storage', async () => {
     const view = backedUp();
     const disk = { key: 'rootfs', storage: 'local-zfs', mountpoint: '/', size: 500 * GIB, held: true, rest: '' };
     view.archived = { [VOLID]: { disks: [disk] } };
-    const { why } = await refusalOf('backup test', { vmid: '103' }, view);
-    expect(why).toBe('The restored disks may grow to 500 GiB, and local-zfs of ovh1 has 412 GiB free');
+    const { risks } = await planOf('backup test', { vmid: '103' }, view);
+    const says = expect.stringMatching(
+      /may grow to 500 GiB, and local-zfs of ovh1 has 412 GiB free.*stops the restore/,
+    );
+    expect(risks).toEqual([{ code: 'may-not-fit', says }]);
   });
 
   test('looks at the services where the node lets it, and says where it does not', async () => {

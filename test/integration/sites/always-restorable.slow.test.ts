@@ -30,9 +30,10 @@ type Guest = (typeof GUESTS)[number];
 
 const NO_ROOM = 'refused: no room';
 const UNPROVEN = 'refused: verify it';
+const WARNED = 'warned: it may not fit';
 const LOSSES = [
   [UNPROVEN, /neither brings the guest back.*verify the backup on the Backup Server/s],
-  [NO_ROOM, /which its other guests need too|may grow to .* free/],
+  [NO_ROOM, /which its other guests need too/],
 ] as const;
 
 function expectedEnd(source: Source, aim: Aim, { kind }: Guest, size: keyof typeof FREE): string {
@@ -41,7 +42,9 @@ function expectedEnd(source: Source, aim: Aim, { kind }: Guest, size: keyof type
     return 'runs after Test backup first, Restore over the original';
   if (size === 'small') return 'runs';
   if (aim === 'overwrite' && isUnread) return UNPROVEN;
-  return aim === 'overwrite' && kind === 'qemu' ? 'runs' : NO_ROOM;
+  if (aim === 'overwrite') return 'runs';
+  // A Backup Server does not tell how much the disk of a VM holds.
+  return kind === 'qemu' && source !== 'NFS' ? WARNED : NO_ROOM;
 }
 
 /** The share has room for a safety backup only where that must not go there, beside encrypted backups. */
@@ -105,6 +108,12 @@ async function follow(world: World, line: string) {
     const isPlan = labels(card).includes(CANCEL_REQUEST);
     if (isPlan) {
       const { command, plan } = await world.request();
+      // Restores take no time here, so the bot could not stop one that does not fit.
+      if (plan.risks.some(({ code }) => code === 'may-not-fit') && !/overwrite/.test(line)) {
+        await alice.clicks(CANCEL_REQUEST, card);
+        await endOf(world, command);
+        return { pressed, refusal: WARNED, card };
+      }
       const buttons = labels(card);
       if (buttons.some((label) => /^(Confirm|Run it)…$/.test(label))) await alice.confirms(plan.target.id);
       else if (!buttons.includes('Approve')) await alice.runsIt(card);
@@ -122,6 +131,7 @@ async function follow(world: World, line: string) {
 async function tryCell(world: World, aim: Aim, { vmid }: Guest): Promise<string> {
   const line = LINES[aim].replace('ID', String(vmid));
   const { card, pressed, refusal } = await follow(world, line);
+  if (refusal === WARNED) return WARNED;
   if (refusal !== undefined) {
     // A button that is left or was pressed in vain is no way on.
     if (pressed.length > 0 || labels(card).length > 0) return `dead end after ${pressed.join()}: ${refusal}`;

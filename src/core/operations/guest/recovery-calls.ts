@@ -7,8 +7,11 @@ import { stopTaskStep } from './stop-task.ts';
 
 /**
  * A recovery that ends early makes two calls that follow from its steps: it stops its own restores, and starts a guest
- * that it has given back on the node that has returned.
+ * that it has given back on the node that has returned. Any run stops its own restore before that fills a storage.
  */
+
+export const isRestoreStep = ({ probe }: Pick<PlannedStep, 'probe'>): boolean =>
+  probe.kind === 'guest-restored' || probe.kind === 'guest-replaced';
 
 export const isRestoreOfRecovery = ({ probe }: Pick<PlannedStep, 'probe'>): boolean =>
   probe.kind === 'guest-restored' && probe.isRecovery === true;
@@ -28,7 +31,7 @@ export function startAtHomeStep({ probe, whileOff }: PlannedStep, name = ''): Pl
 
 /** It is undefined unless the task is a restore of that step's guest. */
 export function stopRestoreStep({ probe }: PlannedStep, upid: string): PlannedStep | undefined {
-  if (probe.kind !== 'guest-restored' || !probe.isRecovery) return undefined;
+  if (probe.kind !== 'guest-restored' && probe.kind !== 'guest-replaced') return undefined;
   const task = readUpid(upid);
   if (task?.type !== guestTaskType(probe.type, 'restore') || task.id !== String(probe.vmid)) return undefined;
   return { ...stopTaskStep(probe.node, upid, probe.vmid), says: `Stopping the restore of ${probe.vmid}` };

@@ -20,7 +20,7 @@ const [THIN, THICK, SHARED] = [
 ];
 
 function place(node: string, on: Storage, needsGiB: number, more: Partial<PossiblePlace> = {}): PossiblePlace {
-  const disks = [{ key: 'scsi0', storage: on, needs: needsGiB * GIB, size: 2 * needsGiB * GIB }];
+  const disks = [{ key: 'scsi0', storage: on, least: needsGiB * GIB, most: (on === THICK ? 1 : 2) * needsGiB * GIB }];
   return {
     node,
     disks,
@@ -40,7 +40,8 @@ test.each<[string, 'lxc' | 'qemu', PossiblePlace[], Claim[], string | RegExp]>([
   ['restores are spread over the nodes', 'qemu', both(THIN, 10), [place('a', THIN, 10)], 'b'],
   ['a replica takes memory, and no turn of a restore', 'qemu', both(THIN, 10), [replicaOn('a', 1)], 'a'],
   ['a node that lacks something comes last', 'qemu', [place('a', THIN, 10, { drawbacks: [1] }), place('b', THIN, 10)], [place('b', THIN, 10)], 'b'],
-  ['a thin pool keeps room for the guests that run', 'qemu', [place('a', THIN, 50)], [place('a', THIN, 45)], /needs 50 GiB.*other guests take 45 GiB. The rest is too little/],
+  ['a thin pool keeps room for the guests that run', 'qemu', [place('a', THIN, 50)], [place('a', THIN, 45)], /needs at least 50 GiB.*other guests take 45 GiB. The rest is too little/],
+  ['a node where it surely fits comes first', 'qemu', [place('a', THIN, 50), place('b', THICK, 50)], [place('b', THICK, 1)], 'b'],
   ['thick LVM may be filled', 'qemu', [place('a', THICK, 50)], [place('a', THICK, 45)], 'a'],
   ['a storage of the same name on another node is another', 'qemu', [place('a', THIN, 50)], [place('b', THIN, 45)], 'a'],
   ['a shared storage is counted once for all nodes', 'qemu', [place('a', SHARED, 50)], [place('b', SHARED, 45)], /san of a has 100 GiB/],
@@ -62,13 +63,13 @@ test('the approved node stays while it fits, and disks that may outgrow a storag
 
 // biome-ignore format: this is a table
 test.each<['lxc' | 'qemu', string, Storage[], string]>([
-  ['lxc', 'nas:backup/x.tar.zst', [THIN, THICK], 'thin 5, thick 30'],
-  ['lxc', 'pbs:backup/ct/101/x', [THIN, THICK], 'thin 2.5, thick 30'],
-  ['lxc', 'pbs:backup/ct/101/x', [SHARED, THICK], 'thick 10, thick 30'],
-  ['qemu', 'pbs:backup/vm/101/x', [SHARED, THIN], 'thin 2.5, thin 7.5'],
+  ['lxc', 'nas:backup/x.tar.zst', [THIN, THICK], 'thin 0 to 10, thick 30 to 30'],
+  ['lxc', 'pbs:backup/ct/101/x', [THIN], 'thin 2.5 to 10, thin 7.5 to 30'],
+  ['lxc', 'pbs:backup/ct/101/x', [SHARED, THICK], 'thick 10 to 10, thick 30 to 30'],
+  ['qemu', 'pbs:backup/vm/101/x', [SHARED, THIN], 'thin 0 to 10, thin 0 to 30'],
   ['qemu', 'pbs:backup/vm/101/x', [{ ...THIN, active: false }], ''],
 ])('the disks of a %s from %s take their room where the node has a storage for them', (type, volid, storages, wanted) => {
   const disks = [{ key: 'one', storage: 'thin', size: 10 * GIB }, { key: 'two', storage: 'thick', size: 30 * GIB }];
   const claims = claimDisks(type, { archived: { disks }, backup: { volid, size: 10 * GIB } } as never, storages);
-  expect(claims.map(({ needs, storage: { id } }) => `${id} ${needs / GIB}`).join(', ')).toBe(wanted);
+  expect(claims.map(({ least, most, storage: { id } }) => `${id} ${least / GIB} to ${most / GIB}`).join(', ')).toBe(wanted);
 });

@@ -123,7 +123,8 @@ test('a guest in an unknown state is not overwritten', async () => {
 });
 
 test('the first refusal names all that must be done, and what stops the guest last', async () => {
-  const volumes = [volume('rootfs', 0), { ...volume('mp0', 1), notBackedUp: true as const }];
+  const disks = [volume('rootfs', 0), { ...volume('mp0', 1), notBackedUp: true as const }];
+  const volumes = disks.map((disk) => ({ ...disk, bytes: GIB }));
   const world = worldWith({ ...RUNS, protection: true, volumes }, withHa('started'));
   world.excludedPaths = { ovh1: ['/srv/media'] };
   Object.assign(world.storages['ovh1']![0]!, { free: GIB });
@@ -131,7 +132,7 @@ test('the first refusal names all that must be done, and what stops the guest la
   const reasons = (await refusal(world)).why.split('\n').filter((line) => /^\d/.test(line));
   expect(reasons).toEqual(
     [
-      /^1.*restore needs/,
+      /^1.*new disks need/,
       /^2.*holds mp0/,
       /^3.*holds \/srv\/media/,
       /^4.*backups is .* full/,

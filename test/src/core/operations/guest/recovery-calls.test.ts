@@ -17,7 +17,7 @@ test.each<[string, PlannedStep, PlannedStep, boolean]>([
   ['stop its own restore', RESTORE, stopOf('vzrestore:101'), true],
   ['stop the restore of another guest', RESTORE, stopOf('vzrestore:102'), false],
   ['stop another task of its guest', RESTORE, stopOf('vzdump:101'), false],
-  ['stop a restore that is no recovery', PLAIN_RESTORE, stopOf('vzrestore:101'), false],
+  ['stop its own restore that is no recovery', PLAIN_RESTORE, stopOf('vzrestore:101'), true],
   ['start its guest on the node that was off', START, startStep({ ...GUEST, node: 'pve2' }), true],
   ['start it on a third node', START, startStep({ ...GUEST, node: 'pve3' }), false],
   ['start another guest there', START, startStep({ ...GUEST, node: 'pve2', vmid: 102 }), false],
