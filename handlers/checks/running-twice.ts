@@ -72,7 +72,7 @@ async function isSecondCopyRuledOut(node: string, guest: Guest, job: string, { e
   // The node itself is asked, since the cluster's list shows an old uptime for a while after a node rejoins.
   const { uptime = 0 } = await everything.node(node);
   if (uptime > 0 && uptime < (guest.uptime ?? 0)) return true;
-  if ((await everything.replicationState(guest.node)).some(({ id, lastSync }) => id === job && lastSync > 0))
+  if ((await everything.replicationState(guest.node)).some(({ id, lastGoodRun }) => id === job && lastGoodRun > 0))
     return true;
   // The guest may have been stopped or restarted since its failover.
   const bootedAt = toSeconds(clock.now()) - uptime;

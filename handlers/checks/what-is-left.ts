@@ -4,6 +4,7 @@ import { type GuestChange, isGuestChange } from '../../src/core/changes/change.t
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest } from '../../src/core/cluster/guests.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
+import { isRestoredSinceRun } from '../../src/core/pve/replication-health.ts';
 import { backupsLostBy, type Pruning } from '../backup/losses/lost-backups.ts';
 import { readJobsWithState } from '../guest/snapshots.ts';
 import { whyReplicaIsStale } from '../replication/status/job-states.ts';
@@ -70,7 +71,7 @@ async function replicaDangers(
     removed.includes(job.id) ? 'leaving' : 'others',
   );
   // A copy from before an overwrite is no replica, and renewing it is how the guest gets one.
-  if (leaving.length > 0 && leaving.every(({ state }) => state?.hasReplacedDisks)) return [];
+  if (leaving.length > 0 && leaving.every(({ state }) => state && isRestoredSinceRun(state))) return [];
   const stale = others.flatMap((other) => whyReplicaIsStale(other, context) ?? []);
   if (stale.length < others.length) return [];
   const says =

@@ -166,7 +166,7 @@ const replicate: Step = {
       const { quote } = await readReplicationError(made.reader, container.node, state);
       return `the first copy failed: ${quote}`;
     }
-    if (!state?.lastSync || state.running) return `the first copy to ${site.target ?? ''} has not ended`;
+    if (!state?.replicaAt || state.running) return `the first copy to ${site.target ?? ''} has not ended`;
     const [disks, copies] = await Promise.all([
       made.reader.disksOf(container),
       made.reader.disksOf({ ...container, node: site.target ?? '' }),

@@ -1,11 +1,12 @@
 import { cachePerObject } from '../../../src/core/basics/cache-per-object.ts';
 import type { PlanChange } from '../../../src/core/changes/change.ts';
-import type { ClusterReader, Guest } from '../../../src/core/cluster/cluster.ts';
+import type { ClusterReader, Guest, ReplicationState } from '../../../src/core/cluster/cluster.ts';
 import { setupAtNextStart } from '../../../src/core/cluster/guests.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { haSid } from '../../../src/core/ha/ha.ts';
 import { readHaView } from '../../../src/core/ha/ha-moves.ts';
 import { runsJob } from '../../../src/core/operations/replication.ts';
+import { isRestoredSinceRun } from '../../../src/core/pve/replication-health.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
 import { adviceIfStranded } from '../../ha/survival/stranded.ts';
@@ -102,7 +103,9 @@ export function assumeNodeReturned(facts: MigrationFacts, node: string): Migrati
 
 /** Returns the facts as they will be once the jobs have run that these changes enable. */
 export function assumeReplicated(facts: MigrationFacts, changes: readonly PlanChange[]): MigrationFacts {
-  const states = facts.states?.map((one) => (runsJob(changes, one.id) ? { ...one, lastSync: 1 } : one));
+  // A run may not mend what an overwrite has broken.
+  const willCopy = (state: ReplicationState) => runsJob(changes, state.id) && !isRestoredSinceRun(state);
+  const states = facts.states?.map((state) => (willCopy(state) ? { ...state, lastGoodRun: 1, replicaAt: 1 } : state));
   return { ...facts, states };
 }
 

@@ -50,11 +50,7 @@ export async function readFailoverFacts(
     ...equipment,
     ha,
     jobs,
-    synced: new Map(
-      jobStates
-        .filter((state) => state.lastSync > 0 && !state.hasReplacedDisks)
-        .map(({ id, lastSync }) => [id, lastSync]),
-    ),
+    synced: new Map(jobStates.filter(({ replicaAt }) => replicaAt > 0).map(({ id, replicaAt }) => [id, replicaAt])),
     unreachable: new Set(states.filter(([, answer]) => 'failed' in answer).map(([name]) => name)),
   };
 }

@@ -42,8 +42,8 @@ export interface StuckGuest extends LeavingGuest {
   readonly why: string;
   readonly isHeldByCd?: boolean;
   readonly hasCdInSnapshot?: boolean;
-  /** What to do if nothing but its ZFS snapshots keeps it from a node. */
-  readonly toKeepSnapshots?: CardText;
+  /** What to do if nothing but its ZFS snapshots, or a copy from before its restore, keeps it from a node. */
+  readonly ownAdvice?: CardText;
 }
 
 export interface DrainPlacement {
@@ -112,9 +112,9 @@ function placeInOrder(guests: readonly LeavingGuest[], capacity: RemainingCapaci
     const media = { isHeldByCd: kinds.includes('medium'), hasCdInSnapshot: kinds.includes('snapshot-medium') };
     if (badChoice) {
       const why = `HA could move it to ${badChoice.node}: ${badChoice.why}`;
-      stuck.push({ ...leaving, why, ...media, toKeepSnapshots: adviceForSnapshots(choicesOfHa) });
+      stuck.push({ ...leaving, why, ...media, ownAdvice: adviceForStuckGuest(choicesOfHa) });
     } else if (!chosen) {
-      stuck.push({ ...leaving, why: whyStuck(targets), ...media, toKeepSnapshots: adviceForSnapshots(targets) });
+      stuck.push({ ...leaving, why: whyStuck(targets), ...media, ownAdvice: adviceForStuckGuest(targets) });
     } else {
       const why = whyThisTarget(chosen, targets, pinned);
       moves.push({ ...leaving, place: chosen, pinned, unsure: choicesOfHa.length > 1, why, tight: !fits(chosen) });
@@ -213,8 +213,10 @@ function refusalsOf(targets: readonly MigrationTarget[]): readonly { readonly no
   return targets.flatMap(({ node, against }) => against.slice(0, 1).map(({ why }) => ({ node, why })));
 }
 
-const adviceForSnapshots = (targets: readonly MigrationTarget[]): CardText | undefined =>
-  targets.map(({ against }) => against[0]).find((obstacle) => obstacle?.code === 'zfs-snapshots')?.next;
+const adviceForStuckGuest = (targets: readonly MigrationTarget[]): CardText | undefined =>
+  targets
+    .map(({ against }) => against[0])
+    .find((obstacle) => obstacle?.code === 'zfs-snapshots' || obstacle?.code === 'old-copy')?.next;
 
 function whyStuck(targets: readonly MigrationTarget[]): string {
   const couldMoveAlone = targets.some(({ against }) => against.length === 0);

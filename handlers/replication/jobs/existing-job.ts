@@ -7,6 +7,7 @@ import { guestLock } from '../../../src/core/plans/lock-names.ts';
 import type { Plan, PlanDanger, PlanGuard, PlannedStep, PlanTarget } from '../../../src/core/plans/plan.ts';
 import { describeMissingSystemDisk } from '../../../src/core/pve/copied-disks.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { isRestoredSinceRun } from '../../../src/core/pve/replication-health.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { formatAge } from '../../../src/core/text/format.ts';
 
@@ -98,7 +99,8 @@ export async function readStateOfJob(
 
 export function describeLastSync(state: ReplicationState | undefined, context: PlanContext): string {
   if (!state) return 'unknown';
-  if (state.lastSync > 0) return `${formatAge(toSeconds(context.clock.now()) - state.lastSync)} ago`;
+  if (isRestoredSinceRun(state)) return 'none since the guest was restored';
+  if (state.replicaAt > 0) return `${formatAge(toSeconds(context.clock.now()) - state.replicaAt)} ago`;
   return 'never in this direction';
 }
 

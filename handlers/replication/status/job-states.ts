@@ -10,6 +10,7 @@ import {
   findLongRun,
   hasMadeReplica,
   isReplicaCurrent,
+  isRestoredSinceRun,
   NOT_COPIED_SINCE_RESTORE,
   type QueuedReplicationState,
   replicationHealth,
@@ -77,7 +78,7 @@ export function describeJobState(
     case 'failing':
       return { text: `${failed}${nextSync === 0 ? ', target offline' : holdUp}`, why: error, well: false };
     case 'never-synced':
-      if (state.hasReplacedDisks) return { text: `${NOT_COPIED_SINCE_RESTORE}${holdUp}`, well: false };
+      if (isRestoredSinceRun(state)) return { text: `${NOT_COPIED_SINCE_RESTORE}${holdUp}`, well: false };
       return { text: holdUp ? `not copied yet${holdUp}` : 'never run, or the guest has just moved', well: false };
     case 'overdue':
       return { text: `overdue${holdUp}`, well: false };
@@ -93,7 +94,7 @@ export function whyReplicaIsStale({ job, state }: JobWithState, { clock, zone }:
   const health = replicationHealth({ ...job, ...state }, now, zone);
   if (isReplicaCurrent(health)) return undefined;
   if (!hasMadeReplica(state)) return `job ${job.id} has made no copy on ${job.target} yet`;
-  return `job ${job.id} is ${health}, and its copy on ${job.target} is ${formatAge(now - state.lastSync)} old`;
+  return `job ${job.id} is ${health}, and its copy on ${job.target} is ${formatAge(now - state.replicaAt)} old`;
 }
 
 /** The command that makes a job copy now. Proxmox runs no job that is disabled. */

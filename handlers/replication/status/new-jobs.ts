@@ -1,7 +1,7 @@
 import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
 import type { ClusterReader, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
-import { replicationHealth } from '../../../src/core/pve/replication-health.ts';
+import { isRestoredSinceRun, replicationHealth } from '../../../src/core/pve/replication-health.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import type { ReplicationJobStates } from './job-states.ts';
@@ -28,7 +28,7 @@ export async function findNewJobs(
     const state = byJob.get(job.id);
     return (
       state !== undefined &&
-      !state.hasReplacedDisks &&
+      !isRestoredSinceRun(state) &&
       replicationHealth({ ...job, ...state }, now, zone) === 'never-synced'
     );
   });

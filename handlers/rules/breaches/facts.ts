@@ -59,7 +59,7 @@ async function findKeepingJobs(reader: ClusterReader, jobs: readonly Replication
   const disabled = jobs.filter((job) => job.disabled);
   const nodes = new Set(disabled.flatMap(({ guest }) => hosts.get(guest) ?? []));
   const states = [...(await askEachNode([...nodes], (name) => reader.replicationState(name))).values()].flat();
-  const notRun = new Set(states.filter(({ lastSync }) => lastSync === 0).map(({ id }) => id));
+  const notRun = new Set(states.filter(({ lastGoodRun }) => lastGoodRun === 0).map(({ id }) => id));
   // A job that has not turned round yet leads to the guest's own node.
   return disabled.filter(({ id, guest, target }) => notRun.has(id) || target === hosts.get(guest));
 }

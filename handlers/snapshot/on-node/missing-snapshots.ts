@@ -47,7 +47,7 @@ export async function planSnapshotDeletion(guest: Guest, snapshot: Snapshot, dis
   if (!force && (await mayBeMissing(guest, snapshot, disks, context))) {
     const [jobs, { base }] = await Promise.all([readJobsWithState(guest, context), context.reader.snapshots(guest)]);
     const neededUntil = name === base ? await lastRollbackSince(at, guest, context) : at;
-    force = jobs.every(({ state }) => state && state.lastSync > neededUntil);
+    force = jobs.every(({ state }) => state && state.lastGoodRun > neededUntil);
   }
   return deleteSnapshotStep(guest, name, at, force);
 }

@@ -231,7 +231,7 @@ async function snapshotsToDelete(
     return [];
   };
   if ('failed' in copies) return keepAll(copies.failed, false);
-  const neverRun = copies.value.filter(({ state }) => !state || state.lastSync === 0);
+  const neverRun = copies.value.filter(({ state }) => !state || state.lastGoodRun === 0);
   if (neverRun.length > 0) return keepAll(`${neverRun.map(({ job }) => job.id).join(', ')} has not run yet`, true);
   return unreserved;
 }

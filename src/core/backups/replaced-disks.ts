@@ -10,7 +10,7 @@ import { KeyedQueue } from '../waiting/keyed-queue.ts';
 
 /**
  * An overwrite gives a guest new disks, while its replication jobs keep their last sync, and a VM's disks even keep their
- * names. So the bot remembers when it did that, and every card and `recover` take an older copy for no replica.
+ * names. So the bot remembers each overwrite that it has made or seen, and its readers report no replica for an older copy.
  */
 
 type Settings = Pick<Store, 'setting' | 'saveSetting'>;
@@ -22,22 +22,30 @@ export const isCopyOfReplacedDisks = (replaced: ReplacedDisks | undefined, vmid:
   syncedAt > 0 && syncedAt < (replaced?.[vmid] ?? 0);
 
 export const markReplacedDisks = (state: ReplicationState, replaced: ReplacedDisks | undefined): ReplicationState =>
-  isCopyOfReplacedDisks(replaced, state.guest, state.lastSync) ? { ...state, hasReplacedDisks: true } : state;
+  isCopyOfReplacedDisks(replaced, state.guest, state.replicaAt) ? { ...state, replicaAt: 0 } : state;
 
-export const loadReplacedDisks = async (store: Settings, cluster: string): Promise<ReplacedDisks> =>
+const loadReplacedDisks = async (store: Settings, cluster: string): Promise<ReplacedDisks> =>
   (await readJsonSetting<ReplacedDisks>(store, `replaced-disks/${cluster}`)) ?? {};
 
 const queueOf = cachePerObject((_store: object) => new KeyedQueue());
+
+/** Adds these overwrites to the record, and returns all that it has. */
+export function recordReplacedDisks(store: Settings, cluster: string, seen: ReplacedDisks): Promise<ReplacedDisks> {
+  return queueOf(store).run(cluster, async () => {
+    const known = await loadReplacedDisks(store, cluster);
+    const newer = Object.entries(seen).filter(([vmid, at]) => at > (known[Number(vmid)] ?? 0));
+    if (newer.length === 0) return known;
+    const all = { ...known, ...Object.fromEntries(newer) };
+    await store.saveSetting(`replaced-disks/${cluster}`, JSON.stringify(all));
+    return all;
+  });
+}
 
 /** Takes note if this step has overwritten a guest. After one that failed, the replica may be all that is left. */
 export async function noteReplacedDisks(store: Settings, cluster: string, { probe }: PlannedStep, row: StepRecord) {
   if (probe.kind !== 'guest-replaced' || row.state !== 'done') return;
   const at = readUpid(row.upid)?.start;
-  if (at === undefined) return;
-  await queueOf(store).run(cluster, async () => {
-    const replaced = { ...(await loadReplacedDisks(store, cluster)), [probe.vmid]: at };
-    await store.saveSetting(`replaced-disks/${cluster}`, JSON.stringify(replaced));
-  });
+  if (at !== undefined) await recordReplacedDisks(store, cluster, { [probe.vmid]: at });
 }
 
 /** Its readers mark the jobs whose last copy is of replaced disks. `seenJobs` gives the ids of those that monitoring knows. */

@@ -27,8 +27,10 @@ export interface ReplicationState {
   readonly guest: number;
   readonly source?: string;
   readonly target: string;
-  /** These three are epoch seconds, and 0 means never. */
-  readonly lastSync: number;
+  /** These four are epoch seconds, and 0 means never. This one says only that the job has run from this node. */
+  readonly lastGoodRun: number;
+  /** The time of the target's copy of the guest's present disks. After an overwrite it is 0, although the job has run. */
+  readonly replicaAt: number;
   readonly lastTry: number;
   readonly nextSync: number;
   readonly failCount: number;
@@ -36,6 +38,4 @@ export interface ReplicationState {
   /** Seconds. */
   readonly duration?: number;
   readonly running: boolean;
-  /** The guest was overwritten after `lastSync`, so the target has none of its present disks. */
-  readonly hasReplacedDisks?: true;
 }

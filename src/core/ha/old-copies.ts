@@ -92,7 +92,7 @@ async function afterFailover(
 
   // A job that has turned round has no last sync until it has run from the new node.
   const telling = jobs.length > 0 ? jobs : own;
-  const mayHaveLostChanges = seen !== 'gone' && telling.every((job) => !stateOf(job)?.lastSync);
+  const mayHaveLostChanges = seen !== 'gone' && telling.every((job) => !stateOf(job)?.lastGoodRun);
   // Disabling a job does not end a run that has begun, which goes on when the node returns.
   const hasBegunRun = jobs.some((job) => job.disabled && stateOf(job)?.running);
   const isRunWaiting = !online.has(node) && mayHaveLostChanges && hasBegunRun;
@@ -179,7 +179,7 @@ function judgeRuns(
   isNodeOnline: boolean,
 ): OldCopy['seen'] {
   if (isNodeOnline && (isMoving || states.some((state) => state?.running))) return 'being-written';
-  if (states.some((state) => state?.lastSync)) return 'overwritten';
+  if (states.some((state) => state?.lastGoodRun)) return 'overwritten';
   if (states.includes(undefined)) return 'unreported';
   return states.some((state) => failedWhileSending(state?.error)) ? 'failed-run' : 'untouched';
 }

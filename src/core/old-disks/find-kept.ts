@@ -81,5 +81,5 @@ async function isReplicatedTo(guest: Guest, node: string, reader: Reader): Promi
   const jobs = await reader.replicationJobs();
   const job = jobs.find((one) => one.guest === guest.vmid && otherNodeOfJob(one, guest) === node);
   if (!job) return false;
-  return (await reader.replicationState(guest.node)).some(({ id, lastSync }) => id === job.id && lastSync > 0);
+  return (await reader.replicationState(guest.node)).some(({ id, lastGoodRun }) => id === job.id && lastGoodRun > 0);
 }

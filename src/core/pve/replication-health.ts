@@ -1,7 +1,7 @@
 /** Commands and alerts both judge a replica here, by the age of its copy, so that they agree. */
 
 import { MINUTE } from '../basics/time-units.ts';
-import type { ReplicationJob, ReplicationState } from '../cluster/cluster.ts';
+import type { Guest, ReplicationJob, ReplicationState } from '../cluster/cluster.ts';
 import { longestPauseBetweenRuns, nextScheduledRun } from './calendar-event.ts';
 
 /** Only `ok` and `running` say that the copy is as recent as its schedule promises. */
@@ -38,8 +38,18 @@ const LONGEST_ROUND = 15 * MINUTE;
 export const isRealSyncTime = (epoch: number): boolean => epoch >= EARLIEST_REAL_TIME;
 
 /** Whether the job's target has a copy of the disks that the guest has now, however old. */
-export const hasMadeReplica = (state: Pick<ReplicationState, 'lastSync' | 'hasReplacedDisks'>): boolean =>
-  isRealSyncTime(state.lastSync) && !state.hasReplacedDisks;
+export const hasMadeReplica = ({ replicaAt }: Pick<ReplicationState, 'replicaAt'>): boolean =>
+  isRealSyncTime(replicaAt);
+
+/** Why a job that has run has no replica: its guest was overwritten since. */
+export const isRestoredSinceRun = ({
+  lastGoodRun,
+  replicaAt,
+}: Pick<ReplicationState, 'lastGoodRun' | 'replicaAt'>): boolean => lastGoodRun > 0 && replicaAt === 0;
+
+/** A restored VM's disks keep their names, but share no snapshot with the copy. A container's get new names. */
+export const needsRenewal = ({ type }: Pick<Guest, 'type'>, state: ReplicationState | undefined): boolean =>
+  type === 'qemu' && state !== undefined && isRestoredSinceRun(state);
 
 export const NOT_COPIED_SINCE_RESTORE = 'not copied since its restore';
 
@@ -66,24 +76,24 @@ export const findLongRun = ({ running }: ReplicationQueue, now: number): Replica
 
 /** Returns when the copy should have been replaced. `next_sync` counts from the last try, which may have copied nothing. */
 export function replicationDueAt(row: ReplicationRow, zone: string): number {
-  const { running, lastSync, lastTry, nextSync } = row;
+  const { running, lastGoodRun, lastTry, nextSync } = row;
   const wasTried = isRealSyncTime(lastTry);
-  if (!running && wasTried && lastTry <= lastSync && isRealSyncTime(nextSync)) return nextSync;
+  if (!running && wasTried && lastTry <= lastGoodRun && isRealSyncTime(nextSync)) return nextSync;
   const scheduled = firstRunAfterCopy(row, zone);
   return running && wasTried ? Math.min(scheduled, lastTry) : scheduled;
 }
 
 /** The config may name another zone than the node has. That shows where Proxmox expects another next run than we do. */
-function firstRunAfterCopy({ schedule, lastSync, lastTry, nextSync }: ReplicationRow, zone: string): number {
+function firstRunAfterCopy({ schedule, lastGoodRun, lastTry, nextSync }: ReplicationRow, zone: string): number {
   const isZoneRight = nextScheduledRun(schedule, lastTry, zone) === nextSync;
-  const next = isZoneRight ? nextScheduledRun(schedule, lastSync, zone) : undefined;
-  return next ?? lastSync + longestPauseBetweenRuns(schedule);
+  const next = isZoneRight ? nextScheduledRun(schedule, lastGoodRun, zone) : undefined;
+  return next ?? lastGoodRun + longestPauseBetweenRuns(schedule);
 }
 
 /** Returns until when the copy counts as current. */
 export function replicationDeadline(row: ReplicationRow, zone: string): number {
   const due = replicationDueAt(row, zone);
-  return due + TOLERATED_DELAY + Math.min(2 * row.queue.roundSeconds, Math.max(LONGEST_ROUND, due - row.lastSync));
+  return due + TOLERATED_DELAY + Math.min(2 * row.queue.roundSeconds, Math.max(LONGEST_ROUND, due - row.lastGoodRun));
 }
 
 /**

@@ -3,6 +3,7 @@ import { newerDataCheck } from '../../../handlers/checks/newer-data.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import { planOf } from '../../support/commands/call-command.ts';
 import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
+import { copiedAt } from '../../support/commands/replication-times.ts';
 import {
   aboutCluster,
   all,
@@ -19,7 +20,7 @@ import { move, recover, replace, replication, rollback, start } from './sample-c
 
 function neverRun() {
   const world = fourNodes();
-  world.states = [{ ...world.states[0]!, lastSync: 0 }];
+  world.states = [{ ...world.states[0]!, ...copiedAt(0) }];
   return world;
 }
 
@@ -60,7 +61,7 @@ const run = replication();
 const remove = replication({ how: 'remove', does: ['deletes', 'ends-failover'] });
 
 const [state] = fourNodes().states;
-const lastSync = (at: number) => world({ states: [{ ...state!, lastSync: at }] });
+const lastSync = (at: number) => world({ states: [{ ...state!, ...copiedAt(at) }] });
 const paused = all(lastSync(1), itsJob({ disabled: true }), world({ disksOn: { 103: ['ovh3'] } }));
 const byHa = move({ target: undefined });
 const inPlace = replace({ vmid: 103 });

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { runningTwiceCheck } from '../../../handlers/checks/running-twice.ts';
 import { type FakeWorld, fakeView, fourNodes, job, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { expectRefusedWithAdvice, isOff, ofGuest, type RefusalRow } from '../../support/commands/refusal-cases.ts';
+import { copiedAt } from '../../support/commands/replication-times.ts';
 import { all, answering, guest, itsJob, node, off, unanswered, world } from '../../support/commands/scenario.ts';
 import { expectFindings, guard, NOTHING, type Row, refused } from './findings.ts';
 import { replication } from './sample-changes.ts';
@@ -26,7 +27,7 @@ const unseenCopyRow = (verb: string): RefusalRow => [
   (world) => {
     twice(verb)(world);
     delete world.copies;
-    world.states = world.states.map((state) => ({ ...state, lastSync: 0 }));
+    world.states = world.states.map((state) => ({ ...state, ...copiedAt(0) }));
     ofGuest(0, { networks: [] })(world);
   },
   'conflict',
@@ -62,7 +63,7 @@ const noCard = (lastSync = 0) =>
   all(
     guest(103, { networks: [], uptime: 0 }),
     node('ovh3', { uptime: 60 }),
-    answering({ replicationState: async () => [{ id: '103-0', lastSync }] as never }),
+    answering({ replicationState: async () => [{ id: '103-0', ...copiedAt(lastSync) }] as never }),
   );
 /** By node, how many seconds ago the guest was started there. */
 const started = (ago: Record<string, number[]>) =>
@@ -90,7 +91,7 @@ test.each<Row>([
   ['needs none for a job that has run from here', run, NO_COPY, noCard(1)],
   ['needs none for a guest that was restarted here after that boot', run, NO_COPY, noCard(), started({ ovh1: [600, 10] })],
   ['needs one if the target has started it since its boot', run, refused('conflict', 'no network card'), noCard(), started({ ovh1: [600, 10], ovh3: [30] })],
-  ['needs one although another job has run from here', run, refused('conflict', 'no network card'), noCard(), answering({ replicationState: async () => [{ id: '110-0', lastSync: 1 }, { id: '103-0', lastSync: 0 }] as never })],
+  ['needs one although another job has run from here', run, refused('conflict', 'no network card'), noCard(), answering({ replicationState: async () => [{ id: '110-0', ...copiedAt(1) }, { id: '103-0', ...copiedAt(0) }] as never })],
   ['needs one where the target does not tell its uptime', run, refused('conflict', 'no network card'), noCard(), node('ovh3', { uptime: 0 }), guest(103, { uptime: 61 }), started({ ovh1: [600] })],
   ['needs one where no start is older than the target’s boot', run, refused('conflict', 'no network card'), noCard(), started({ ovh1: [10] })],
   ['refuses a VM without a card', run, refused('conflict', 'qemu-server/103.pid'), noCard(), guest(103, { type: 'qemu' })],

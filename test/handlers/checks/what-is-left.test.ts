@@ -15,6 +15,7 @@ import {
   job,
   prunable,
 } from '../../support/commands/fake-cluster-reader.ts';
+import { copiedAt } from '../../support/commands/replication-times.ts';
 import {
   aboutCluster,
   all,
@@ -72,7 +73,7 @@ const secondJob =
   };
 
 const overwritten: Given = ({ world }) => {
-  world.states = world.states.map((state) => ({ ...state, hasReplacedDisks: true }));
+  world.states = world.states.map((state) => ({ ...state, replicaAt: 0 }));
 };
 
 const OF_VM = [10, 34, 58].map((hours) => prunable(200, hours, 'qemu'));
@@ -134,9 +135,9 @@ test.each<Row>([
   ['warns of deleting the only replica', removeJob, lastReplica('only replica')],
   ['does not mind deleting a copy from before an overwrite', removeJob, NOTHING, overwritten],
   ['counts a current replica', removeJob, NOTHING, secondJob({})],
-  ['does not count one without a copy', removeJob, lastReplica('no copy on ovh2'), secondJob({ lastSync: 0 })],
+  ['does not count one without a copy', removeJob, lastReplica('no copy on ovh2'), secondJob({ ...copiedAt(0) })],
   ['does not count a failing one', removeJob, lastReplica('failing'), secondJob({ failCount: 3 })],
-  ['does not count an overdue one', removeJob, lastReplica('overdue'), secondJob({ lastSync: nth(0).at })],
+  ['does not count an overdue one', removeJob, lastReplica('overdue'), secondJob({ ...copiedAt(nth(0).at) })],
   ['does not count a disabled one', removeJob, lastReplica('disabled'), secondJob({}, { disabled: true })],
   ['does not count one whose state is unknown', removeJob, lastReplica('unknown'), secondJob()],
   ['does not count one that is being removed', removeJob, lastReplica('only replica'), secondJob({}, { removing: true })],

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import type { FakeWorld } from '../../support/commands/fake-cluster-reader.ts';
+import { copiedAt } from '../../support/commands/replication-times.ts';
 import { api, calls, says, started } from './managed-guests.ts';
 
 describe('the plan to put a guest under HA', () => {
@@ -16,7 +17,7 @@ describe('the plan to put a guest under HA', () => {
 
   test('does not promise the schedule of a replication that fails', async () => {
     const world = api((it) => {
-      it.states = it.states.map((state) => ({ ...state, failCount: 9, lastSync: state.lastSync - 6 * 3600 }));
+      it.states = it.states.map((state) => ({ ...state, failCount: 9, ...copiedAt(state.replicaAt - 6 * 3600) }));
     });
     const { observations } = await planOf('ha add', { vmid: '103' }, world);
     expect(observations[0]?.value).toMatch(
@@ -40,7 +41,7 @@ describe('the plan to put a guest under HA', () => {
 
   // biome-ignore format: this is a table
   const refused: readonly (readonly [string, (world: FakeWorld) => void, RegExp, RegExp, Record<string, string>?])[] = [
-    ['whose first copy is under way', (world) => (world.states = world.states.map((state) => ({ ...state, lastSync: 0 }))), /103-0 to ovh3 has not finished a copy/, /^wait until 103-0/],
+    ['whose first copy is under way', (world) => (world.states = world.states.map((state) => ({ ...state, ...copiedAt(0) }))), /103-0 to ovh3 has not finished a copy/, /^wait until 103-0/],
     ['whose disks are only on its node', (world) => (world.jobs = []), /The guest can run only on ovh1: ovh2 has no replica/, /replication add vmid:103 target:ovh2/],
     ['whose copy is old, since its replication is disabled', disableJobs, /The guest can run only on ovh1: replication 103-0 to ovh3 is disabled/, SAVE_CHANGES_FIRST],
     ['with a folder of its node', (world) => (world.guests[0] = { ...world.guests[0]!, volumes: [{ key: 'mp0', volid: '/mnt/nas', replicate: true }] }), /mp0 is \/mnt\/nas of ovh1/, /shared=1/],

@@ -5,6 +5,7 @@ import { noRecords, planOf, refusalOf } from '../../support/commands/call-comman
 import { anywhere, fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 import { createTask } from '../../support/commands/killed-create.ts';
+import { copiedAt } from '../../support/commands/replication-times.ts';
 import { approve, openNodes, returnByButton } from './maintenance-world.ts';
 
 test('node return also brings back the guests that an earlier, failed drain moved', async () => {
@@ -41,7 +42,7 @@ test('a return is refused while HA would move a guest home over data that somebo
   const given = { nodes: fakeNodes(['ovh3'], { dryRun: async () => ({}) as never }) };
   expect((await planOf('node return', { node: 'ovh3' }, world, given)).title).toBe('Return node ovh3');
   // As after a failure of ovh3: the job has turned round, and has copied nothing since.
-  world.states = [{ ...world.states[0]!, lastSync: 0 }];
+  world.states = [{ ...world.states[0]!, ...copiedAt(0) }];
   const { next, why } = await refusalOf('node return', { node: 'ovh3' }, world, given);
   expect(why).toContain('HA would then move 103 robotoff to it, and delete what only ovh3 has');
   expect(next).toContain('replication enable job:103-0');

@@ -3,6 +3,7 @@ import { planOf } from '../../support/commands/call-command.ts';
 import { expectPlan } from '../../support/commands/command-cases.ts';
 import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
 import { dangerCodes } from '../../support/commands/outcomes.ts';
+import { copiedAt } from '../../support/commands/replication-times.ts';
 import { conflict, disabled, LAST_COPY, theJob } from './job-scenario.ts';
 
 test('replication enable refuses an enabled job', () =>
@@ -29,7 +30,7 @@ test('replication enable warns and counts as disruptive if it may delete lost ch
   const world = fourNodes();
   world.jobs = [job('103-0', 'ovh1', 'ovh3', { disabled: true })];
   expect(dangerCodes(await planOf('replication enable', { job: '103-0' }, world))).toEqual([]);
-  world.states = [{ ...world.states[0]!, lastSync: 0 }];
+  world.states = [{ ...world.states[0]!, ...copiedAt(0) }];
   const plan = await planOf('replication enable', { job: '103-0' }, world);
   expect(dangerCodes(plan)).toEqual(['overwrites-target']);
   expect(plan.guests?.[0]?.actions).toContainEqual({ action: 'replication.remove', risk: 'disruptive' });

@@ -6,6 +6,7 @@ import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { answerOf } from '../../support/commands/call-command.ts';
 import { type CommandScenario, contextOf, typed } from '../../support/commands/command-cases.ts';
 import { fourNodes, job, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { copiedAt } from '../../support/commands/replication-times.ts';
 import { type Given, itsJob, world } from '../../support/commands/scenario.ts';
 
 export const ago = (seconds: number): number => NOW / 1000 - seconds;
@@ -65,8 +66,8 @@ export const answerTo =
       states: card.table?.rows.map((row) => row[1]),
     };
   };
-export const HANGING = { running: true, lastTry: ago(HOUR), lastSync: ago(HOUR + 5 * MINUTE) };
-export const REQUESTED = { lastTry: 0, nextSync: 300, lastSync: ago(HOUR) };
+export const HANGING = { running: true, lastTry: ago(HOUR), ...copiedAt(ago(HOUR + 5 * MINUTE)) };
+export const REQUESTED = { lastTry: 0, nextSync: 300, ...copiedAt(ago(HOUR)) };
 export const noJob = world({ jobs: [] });
 export const noState = world({ states: [] });
 export const broken = (method: string) => world({ broken: { [method]: 'timeout' } });

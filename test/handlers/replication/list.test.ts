@@ -3,6 +3,7 @@ import { HOUR } from '../../../src/core/basics/time-units.ts';
 import { answerOf } from '../../support/commands/call-command.ts';
 import { expectOutcome, type Row, typed } from '../../support/commands/command-cases.ts';
 import { fourNodes, job, NOW, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
+import { copiedAt } from '../../support/commands/replication-times.ts';
 import { disks, itsJob, world } from '../../support/commands/scenario.ts';
 import { ago, answerTo, HANGING, noJob, noState, otherJob, REQUESTED, state } from './job-scenario.ts';
 
@@ -20,7 +21,7 @@ describe('replication list', () => {
     expect(await state({ running: true })).toEqual(['running now', '3 min old']);
     expect(await state({ nextSync: now - 309 })).toEqual(['overdue', '3 min old']);
     expect(await state({ nextSync: now - 307 })).toEqual(['OK', '3 min old']);
-    expect(await state({ lastSync: 0, nextSync: 300 })).toEqual(['never run, or the guest has just moved', 'never']);
+    expect(await state({ ...copiedAt(0), nextSync: 300 })).toEqual(['never run, or the guest has just moved', 'never']);
     expect(await state({ failCount: 2, nextSync: 0, error: 'exit 255' })).toEqual([
       'failed 2 times, target offline: exit 255',
       '3 min old',
@@ -59,7 +60,7 @@ test.each<Row>([
   ['offers a first job', { title: /^No replication/, hints: [/vmid:… target:…/] }, noJob],
   ['believes the node about the source', row(/103/, 'OK', /old/, 'ovh2 → ovh3'), state({ source: 'ovh2' })],
   ['marks what is unknown', { tone: 'warning', ...row('103 ?', /^unknown: /, 'unknown', '? → ovh3') }, noState, world({ guests: [] }), itsJob({ source: undefined })],
-  ['has no age before the first run', { tone: 'warning', ...row(/103/, /^never run/, 'never', /ovh3/) }, state({ lastSync: 0 })],
+  ['has no age before the first run', { tone: 'warning', ...row(/103/, /^never run/, 'never', /ovh3/) }, state({ ...copiedAt(0) })],
   ['accepts a removal', fine('being removed'), itsJob({ removing: true }), noState],
   ['accepts a run', fine('running now'), state({ running: true })],
   ['does not yet accept a retry', bad(/failed once, running now/), state({ running: true, failCount: 1 })],
@@ -67,7 +68,7 @@ test.each<Row>([
   ['warns of a late job', bad('overdue'), state({ nextSync: ago(HOUR) })],
   ['does not accept a run that has made no copy for an hour', bad('overdue, running for 1 h'), state(HANGING)],
   ['names the job that holds up a late one', { states: [/running for/, 'overdue, waits for job 110-0'] }, otherJob('110-0', {}, HANGING), state(REQUESTED)],
-  ['does not accept a first run as a copy', bad('not copied yet, running now'), state({ running: true, lastSync: 0 })],
+  ['does not accept a first run as a copy', bad('not copied yet, running now'), state({ running: true, ...copiedAt(0) })],
   ['quotes a failure', bad(/^failed 2 times: .*broken/), state({ failCount: 2, error: 'broken' })],
   ['says that the target is offline', bad(/once, target offline/), state({ failCount: 1, nextSync: 0 })],
   ['warns of a bind mount', { lines: [/103.* may not come back/, /Not replicated.*103/] }, disks(103, { mp0: '/srv,mp=/srv,replicate=0' })],

@@ -3,6 +3,7 @@ import { answerOf, defaults } from '../../support/commands/call-command.ts';
 import { expectOutcome, type Row } from '../../support/commands/command-cases.ts';
 import { NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { alertsWith, sentDisk } from '../../support/commands/fake-copies.ts';
+import { copiedAt } from '../../support/commands/replication-times.ts';
 import { around, type Given, guest, hidden, itsJob, off } from '../../support/commands/scenario.ts';
 import { answerTo, noJob } from './job-scenario.ts';
 import { ha, onZfs, seen, sent, unsearched, unsent } from './status/sample-copies.ts';
@@ -10,7 +11,7 @@ import { ha, onZfs, seen, sent, unsearched, unsent } from './status/sample-copie
 test('replication missing lists guests that no other node could start with current data, those under HA first', async () => {
   const four = onZfs();
   four.services = [ha(117)];
-  four.states = [{ ...four.states[0]!, failCount: 3, lastSync: NOW / 1000 - 7200 }];
+  four.states = [{ ...four.states[0]!, failCount: 3, ...copiedAt(NOW / 1000 - 7200) }];
   const card = await answerOf('replication missing', {}, four);
   expect(card.title).toBe('4 guests without a known current copy on another node: cluster off');
   expect(card.lines?.at(-1)).toBe('Next: /pve replication add vmid:117 target:ovh3');

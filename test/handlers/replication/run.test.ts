@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
 import { expectRefusedWithAdvice, isOff } from '../../support/commands/refusal-cases.ts';
+import { copiedAt, copiedBeforeRestoreAt } from '../../support/commands/replication-times.ts';
 import { guest, hidden, itsJob, off, world } from '../../support/commands/scenario.ts';
 import { ago, conflict, disabled, gone, LAST_COPY, needs, otherJob, state, theJob } from './job-scenario.ts';
 
@@ -28,11 +29,13 @@ test.each<Row>([
   ['needs its target online', { ...needs('ovh3'), why: /target ovh3 is offline/ }, off('ovh3')],
   ['needs its target in the cluster', conflict(/no longer a member/), gone('ovh3')],
   ['advises renewing a copy without a common snapshot', { refused: 'conflict', next: /renew job:103-0/ }, state({ error: 'No common base snapshot on volume' })],
+  ['advises that for a VM that was restored, before a run has failed', { refused: 'conflict', next: /renew job:103-0/ }, guest(103, { type: 'qemu' }), state(copiedBeforeRestoreAt(ago(60)))],
+  ['sends the new disks of a restored container, and dates no old copy', { facts: [/none since the guest was restored/, /Took/] }, state(copiedBeforeRestoreAt(ago(60)))],
   ['waits for the scheduler and two minutes', waits(90 + 120)],
   ['waits five times as long as a slow job took', waits(90 + 500), state({ duration: 100 })],
   ['waits half an hour at most', waits(1800), state({ duration: 1000 })],
   ['says before and after that the copy lacks the system disk', { preview: { dangers: [{ says: /lacks the system disk rootfs/ }] }, result: { tone: 'warning', title: /INCOMPLETE$/, lines: [/lacks the system disk rootfs/] } }, guest(103, parseGuestSetup({ rootfs: 'local-zfs:subvol-103-disk-0,replicate=0' }))],
-  ['shows past failures', { facts: [/never/, /^Failed: 2 times: .*broken/] }, state({ lastSync: 0, duration: 0, failCount: 2, error: 'broken' })],
+  ['shows past failures', { facts: [/never/, /^Failed: 2 times: .*broken/] }, state({ ...copiedAt(0), duration: 0, failCount: 2, error: 'broken' })],
   ['says that the last copy is unknown', { facts: ['Last copy: unknown'] }, world({ broken: { replicationState: 'timeout' } })],
 ])('replication run %s', (_name, expected, ...given) => expectPlan('replication run', expected, theJob, ...given));
 

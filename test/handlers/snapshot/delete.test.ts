@@ -5,6 +5,7 @@ import { noRecords, planOf } from '../../support/commands/call-command.ts';
 import { fourNodes, snapshot } from '../../support/commands/fake-cluster-reader.ts';
 import { dangerCodes } from '../../support/commands/outcomes.ts';
 import { asIs, expectRefusedWithAdvice, halfSnapshot, type RefusalRow } from '../../support/commands/refusal-cases.ts';
+import { copiedAt } from '../../support/commands/replication-times.ts';
 
 // biome-ignore format: this is a table
 test.each<RefusalRow>([
@@ -19,7 +20,7 @@ test('snapshot delete says who made the snapshot, and that the replicas lose it 
   expect(dangerCodes(await remove('before-upgrade'))).toEqual(['replicated']);
   expect((await remove('autodaily261114020001')).risks[0]?.says).toContain('A schedule on the node made this snapshot');
   world.snapshots[103]!.push(snapshot('mine', 1));
-  world.states = [{ ...world.states[0]!, lastSync: 0, running: true }];
+  world.states = [{ ...world.states[0]!, ...copiedAt(0), running: true }];
   const plan = await remove('mine');
   expect(dangerCodes(plan)).toEqual(['not-made-here', 'replicated', 'replication-may-need-it']);
   expect(plan.observations.at(-1)).toEqual({

@@ -10,6 +10,7 @@ import {
   ofGuest,
   type RefusalRow,
 } from '../../support/commands/refusal-cases.ts';
+import { copiedAt } from '../../support/commands/replication-times.ts';
 
 describe('snapshot rollback past scheduled snapshots', () => {
   const names = [5, 6, 7, 8].map((hour) => `bascule-hourly-20261115T0${hour}07`);
@@ -33,7 +34,7 @@ describe('snapshot rollback past scheduled snapshots', () => {
 
   test('is refused while a replication that never ran needs them', async () => {
     const world = scheduled();
-    world.states = [{ ...world.states[0]!, lastSync: 0 }];
+    world.states = [{ ...world.states[0]!, ...copiedAt(0) }];
     expect((await refusalOf('snapshot rollback', wanted, world)).next).toContain('replication run job:103-0');
   });
 });
@@ -83,7 +84,7 @@ test('a rollback says what is lost, what stops, and that protection does not hel
 test('a copy that is older than the snapshot loses nothing; one whose age is unknown may', async () => {
   const world = fourNodes();
   const roll = () => planOf('snapshot rollback', { vmid: '103', snapshot: 'before-upgrade' }, world);
-  world.states = [{ ...world.states[0]!, lastSync: NOW / 1000 - 6 * 3600 }];
+  world.states = [{ ...world.states[0]!, ...copiedAt(NOW / 1000 - 6 * 3600) }];
   expect(dangerCodes(await roll())).not.toContain('replication-restarts');
   world.broken.replicationState = 'the node is silent';
   expect(dangerCodes(await roll())).toContain('replication-restarts');

@@ -31,6 +31,7 @@ import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import type { BackupRetention } from '../../../src/core/pve/retention.ts';
 import { readStorageUse } from '../../../src/core/pve/volume-use.ts';
 import type { CephSummary } from '../../../src/core/systems/ceph.ts';
+import { copiedAt } from './replication-times.ts';
 
 /** A guest of the fake world; everything a detail adds has a default. */
 export interface FakeGuest extends Partial<GuestDetail> {
@@ -243,7 +244,7 @@ export function fourNodes(): FakeWorld {
         guest: 103,
         source: 'ovh1',
         target: 'ovh3',
-        lastSync: NOW / 1000 - 180,
+        ...copiedAt(NOW / 1000 - 180),
         lastTry: NOW / 1000 - 180,
         nextSync: NOW / 1000 + 120,
         failCount: 0,

@@ -16,6 +16,7 @@ import { fakeGrant, handKey, handUser, NEW_KEY, OLD_KEY, withGrants } from './fa
 import { fakeNodes, nodesAllowing } from './fake-nodes.ts';
 import { allowReboots, nodesWithUpdates } from './fake-updates.ts';
 import { createTask, killed } from './killed-create.ts';
+import { copiedAt } from './replication-times.ts';
 
 const scheduled = [
   snapshot('bascule-hourly-20261113T2007', 41, { description: 'scheduled hourly\nbascule:r-0' }),
@@ -172,7 +173,8 @@ export const normal: Readonly<Record<string, Normal>> = {
   'replication disable': [{ job: '103' }, () => {}],
   'replication keep': [
     { node: 'ovh3' },
-    (world) => (world.states = world.states.map((state) => (state.id === '103-0' ? { ...state, lastSync: 0 } : state))),
+    (world) =>
+      (world.states = world.states.map((state) => (state.id === '103-0' ? { ...state, ...copiedAt(0) } : state))),
   ],
   'replication enable': [
     { job: '103-0' },

@@ -8,6 +8,7 @@ import {
   hasMadeReplica,
   isRealSyncTime,
   isReplicaCurrent,
+  isRestoredSinceRun,
   type ReplicationHealth,
   type ReplicationQueue,
   type ReplicationRow,
@@ -74,7 +75,7 @@ export function judgeReplica(job: ReplicationJobMemory, scene: ReplicaScene): Re
   const cause = health === 'failing' ? findReplicationCause(logOfFailure(job), job.row) : undefined;
   const found = { health, row, cause, isJustReversed: wasJustReversed(row, cause, world), isExcused: false };
   if (health === 'disabled' || health === 'being-removed') return { ...found, verdict: undefined };
-  if (isReplicaCurrent(health) && (!job.open || row.lastSync > (job.open.lastSync ?? 0)))
+  if (isReplicaCurrent(health) && (!job.open || row.lastGoodRun > (job.open.lastSync ?? 0)))
     return { ...found, verdict: { state: 'good' } };
 
   const [longest] = excusesOf(job, found, scene)
@@ -94,7 +95,7 @@ const logOfFailure = ({ row, log = [], logTry, open }: ReplicationJobMemory): re
  */
 function wasJustReversed(row: ReplicationRow, cause: ReplicationCause | undefined, { syncs }: DetectorWorld): boolean {
   const ranFromTarget = syncs[row.id]?.source === row.target;
-  const isFirstTry = row.lastSync === 0 && row.failCount === 1;
+  const isFirstTry = row.lastGoodRun === 0 && row.failCount === 1;
   return isFirstTry && (ranFromTarget || row.nextSync === 0) && isTargetUnreachable(cause);
 }
 
@@ -129,12 +130,14 @@ function excusesOf(job: ReplicationJobMemory, found: Finding, scene: ReplicaScen
       excuses.push(excuse('its next try', (lastSync > 0 ? lastSync + skew : job.since) + replicationSeconds));
     if (!row.running) return excuses;
   }
-  const due = isRealSyncTime(row.lastSync) ? replicationDueAt(row, world.limits.zone) + skew : firstRunDueAt(job, skew);
+  const due = isRealSyncTime(row.lastGoodRun)
+    ? replicationDueAt(row, world.limits.zone) + skew
+    : firstRunDueAt(job, skew);
   if (health === 'never-synced') {
     // An overwrite leaves the job's schedule as it was, so its next run is no later than any other.
     const afterRestore = () =>
       excuse('its first run after a restore', replicationDeadline(row, world.limits.zone) + skew);
-    excuses.push(row.hasReplacedDisks ? afterRestore() : excuse('its first run', due));
+    excuses.push(isRestoredSinceRun(row) ? afterRestore() : excuse('its first run', due));
   }
   if (isQueueHanging(scene)) return excuses;
 
@@ -163,6 +166,6 @@ function describeLack(health: ReplicationHealth, row: ReplicationRow, { at, worl
   if (health === 'failing') return 'its job fails';
   const holder = findLongRun(row.queue, at - skewOfReplicationSource(row.source, world));
   if (holder) return holder.id === row.id ? 'its run has not ended' : 'another job of its node holds it up';
-  if (row.hasReplacedDisks) return 'its job has not run since a restore';
+  if (isRestoredSinceRun(row)) return 'its job has not run since a restore';
   return health === 'never-synced' ? 'its job has never run' : 'its job is late';
 }

@@ -1,4 +1,5 @@
 import { anywhere, job } from '../../../support/commands/fake-cluster-reader.ts';
+import { copiedAt } from '../../../support/commands/replication-times.ts';
 import { type Danger, isRecovery } from '../danger.ts';
 
 /** The guest came from another node by a failover, and its job has not run since. */
@@ -19,7 +20,7 @@ export const danger: Danger = {
       change.kind === 'replication' ? [] : chosen.filter((name) => !own.some(({ target }) => target === name));
     const added = missing.map((target, index) => job(`${vmid}-${index + 7}`, node, target));
     world.jobs.push(...added);
-    const neverRun = { lastSync: 0, lastTry: 0, nextSync: 0, failCount: 0, running: false };
+    const neverRun = { ...copiedAt(0), lastTry: 0, nextSync: 0, failCount: 0, running: false };
     world.states = [
       ...world.states.filter((state) => state.guest !== vmid),
       ...[...own, ...added].map(({ id, target }) => ({ id, guest: vmid, source: node, target, ...neverRun })),

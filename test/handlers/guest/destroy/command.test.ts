@@ -5,6 +5,7 @@ import { expectPlan, typed } from '../../../support/commands/command-cases.ts';
 import { fourNodes, job, NOW } from '../../../support/commands/fake-cluster-reader.ts';
 import { dangerCodes } from '../../../support/commands/outcomes.ts';
 import { asIs, expectRefusedWithAdvice, ofGuest, type RefusalRow } from '../../../support/commands/refusal-cases.ts';
+import { copiedAt } from '../../../support/commands/replication-times.ts';
 import { guest, scenarioWith } from '../../../support/commands/scenario.ts';
 import type { World } from '../../../support/fakes/bot-world.ts';
 import { withRounds } from '../../../support/fakes/replication-rounds.ts';
@@ -45,7 +46,7 @@ describe('the plan to destroy a container', () => {
     world.jobs = [job('110-0', 'ovh1', 'ovh3')];
     const state = { ...world.states[0]!, id: '110-0', guest: 110 };
     const says = async (more = {}) => (await destroying(world, more)).risks.map((risk) => risk.says).join(' ');
-    world.states = [{ ...state, lastSync: 0 }];
+    world.states = [{ ...state, ...copiedAt(0) }];
     expect(await says()).toContain('ovh3 may have the only copy of the last changes');
     expect(await says({ replicas: 'leave' })).not.toContain('the only copy of the last');
     world.states = [state];

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { Storage, Volume } from '../../../../src/core/cluster/cluster.ts';
 import { refusalOf } from '../../../support/commands/call-command.ts';
 import { fourNodes, GIB } from '../../../support/commands/fake-cluster-reader.ts';
+import { copiedBeforeRestoreAt } from '../../../support/commands/replication-times.ts';
 import {
   disks,
   type Given,
@@ -22,6 +23,18 @@ const disk = (more: Partial<Volume> = {}): Volume => ({
 test('what replication leaves out is copied although there is a replica', async () => {
   const data = { ...disk({ key: 'mp0', volid: 'local-zfs:subvol-103-disk-1', size: '100G' }), replicate: false };
   expect((await places(103, { volumes: [data] }))[0]).toMatchObject({ node: 'ovh3', copies: 100 * GIB });
+});
+
+test.each([
+  ['lxc', []],
+  ['qemu', ['old-copy']],
+] as const)('a move of a restored %s does not count on its old copy, and is stopped by %j', async (type, codes) => {
+  const world = fourNodes();
+  world.states = world.states.map((state) => ({ ...state, ...copiedBeforeRestoreAt(state.lastGoodRun) }));
+  const root = disk({ volid: 'local-zfs:vm-103-disk-0', size: '8G' });
+  const target = (await places(103, { type, volumes: [root] }, world)).find(({ node }) => node === 'ovh3')!;
+  expect(target.against.map(({ code }) => code)).toEqual(codes);
+  expect([target.copies, target.replica]).toEqual([8 * GIB, undefined]);
 });
 
 test('shared disks stay where they are', async () => {

@@ -3,6 +3,7 @@ import { planOf, refusalOf } from '../../../support/commands/call-command.ts';
 import { expectPlan, typed } from '../../../support/commands/command-cases.ts';
 import { fourNodes, GIB, job } from '../../../support/commands/fake-cluster-reader.ts';
 import { has } from '../../../support/commands/outcomes.ts';
+import { copiedAt } from '../../../support/commands/replication-times.ts';
 import { type Given, guest, itsJob, off, scenarioWith } from '../../../support/commands/scenario.ts';
 
 describe('a plan to move', () => {
@@ -32,7 +33,9 @@ describe('a plan to move', () => {
 const copying =
   (lastSync: number, ranFor = 0): Given =>
   ({ world }) => {
-    world.states = [{ ...world.states[0]!, running: true, lastSync, lastTry: world.states[0]!.lastTry - ranFor }];
+    world.states = [
+      { ...world.states[0]!, running: true, ...copiedAt(lastSync), lastTry: world.states[0]!.lastTry - ranFor },
+    ];
   };
 const noStorages: Given = ({ world }) => Object.assign(world.storages, { ovh2: [], ovh3: [], ovh4: [] });
 const replicatedVm: Given = ({ world }) => {

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { fourNodes, GIB, job } from '../../../support/commands/fake-cluster-reader.ts';
+import { copiedAt } from '../../../support/commands/replication-times.ts';
 import { placed, ruled, scenarioWith } from '../../../support/commands/scenario.ts';
 import { names, places, possible, why } from './judged-targets.ts';
 
@@ -22,7 +23,7 @@ describe('where a guest can go', () => {
   test('not to a replica that may have data which is nowhere else, as after a failover', async () => {
     const world = fourNodes();
     world.jobs = [job('103-0', 'ovh1', 'ovh3', { disabled: true })];
-    world.states = world.states.map((state) => ({ ...state, lastSync: 0 }));
+    world.states = world.states.map((state) => ({ ...state, ...copiedAt(0) }));
     const all = await places(103, {}, world);
     expect(possible(all)).toEqual(['ovh2', 'ovh4']);
     expect(all.at(-1)).toMatchObject({

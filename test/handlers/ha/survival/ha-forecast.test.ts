@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { FakeWorld } from '../../../support/commands/fake-cluster-reader.ts';
+import { copiedAt } from '../../../support/commands/replication-times.ts';
 import { list, withHa } from '../listed-guests.ts';
 
 const last = async (world: FakeWorld) => (await list(world)).table?.rows[0]?.[1];
@@ -15,7 +16,7 @@ test('a guest that could land without its disks is not protected', async () => {
 
 test('a replica that was never complete is none', async () => {
   const world = withHa((it) => {
-    it.states = it.states.map((state) => ({ ...state, lastSync: 0 }));
+    it.states = it.states.map((state) => ({ ...state, ...copiedAt(0) }));
   });
   expect(await last(world)).toBe(
     'starts with old data, or not at all: replication 103-0 to ovh3 has not finished a copy yet',

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { answerOf } from '../../../support/commands/call-command.ts';
 import { anywhere, type FakeGuest } from '../../../support/commands/fake-cluster-reader.ts';
+import { copiedAt } from '../../../support/commands/replication-times.ts';
 import { markdownOf, pageOf, partOf, world } from '../sample-cluster.ts';
 
 test('a site that fails takes the copies within it along, and perhaps the quorum', async () => {
@@ -34,7 +35,7 @@ test('guests are started in the order in which their node would start them', asy
 
 test('a job that has not run since a failover leaves old disks, from which HA may start the guest', async () => {
   const reversed = world();
-  reversed.states = reversed.states.map((state) => ({ ...state, lastSync: 0 }));
+  reversed.states = reversed.states.map((state) => ({ ...state, ...copiedAt(0) }));
   expect(await pageOf(reversed)).toContain(
     'has not finished a copy yet. HA moves it all the same, and there it starts with old data, or not at all.',
   );

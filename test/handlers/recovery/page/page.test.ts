@@ -5,6 +5,7 @@ import { buildRecoveryPlan } from '../../../../handlers/recovery/page/page.ts';
 import { botHome } from '../../../../src/config/bot-home.ts';
 import { answerOf, BOT, planContext } from '../../../support/commands/call-command.ts';
 import { fourNodes, NOW } from '../../../support/commands/fake-cluster-reader.ts';
+import { copiedAt } from '../../../support/commands/replication-times.ts';
 import { markdownOf, pageOf, partOf, world } from '../sample-cluster.ts';
 
 test('the recovery plan has the nodes’ addresses, what HA restarts, the commands that start or restore the rest, and where the backups are', async () => {
@@ -17,7 +18,7 @@ test('the recovery plan has the nodes’ addresses, what HA restarts, the comman
 
 test('a copy that is not kept current says of when it is', async () => {
   const four = world();
-  four.states = [{ ...four.states[0]!, failCount: 3, lastSync: NOW / 1000 - 86_400 }];
+  four.states = [{ ...four.states[0]!, failCount: 3, ...copiedAt(NOW / 1000 - 86_400) }];
   const page = partOf(await pageOf(four), 'If ovh1 fails');
   expect(page).toContain('**CT 103 robotoff** (late: last copied Sat 14 Nov 14:02)');
 });

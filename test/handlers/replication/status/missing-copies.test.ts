@@ -3,6 +3,7 @@ import { findGuestsWithoutCopy } from '../../../../handlers/replication/status/m
 import { DAY } from '../../../../src/core/basics/time-units.ts';
 import { findZfsCopyReport } from '../../../../src/core/systems/zfs-copies.ts';
 import { type CommandScenario, contextOf, expectOutcome, type Row } from '../../../support/commands/command-cases.ts';
+import { copiedAt } from '../../../support/commands/replication-times.ts';
 import { arm, disks, itsJob, noBridge, off, storage, underHa, world } from '../../../support/commands/scenario.ts';
 import { ago, broken, HANGING, noJob, noState, otherJob, REQUESTED, state } from '../job-scenario.ts';
 import { seen, sent, unsearched, unsent } from './sample-copies.ts';
@@ -28,10 +29,10 @@ test.each<Row>([
   ['is current during the next one', [], state({ running: true })],
   ['is not current if that does not end', lacks('old', /1 h 5 min old/), state(HANGING)],
   ['is not current because a run was requested', lacks('old', /1 h old/), state(REQUESTED)],
-  ['is not current during the first one', lacks('old', 'not copied yet'), state({ running: true, lastSync: 0 })],
-  ['is not current because a failing job tries again', lacks('old', /3 d old/), state({ running: true, failCount: 9, lastSync: ago(3 * DAY) })],
+  ['is not current during the first one', lacks('old', 'not copied yet'), state({ running: true, ...copiedAt(0) })],
+  ['is not current because a failing job tries again', lacks('old', /3 d old/), state({ running: true, failCount: 9, ...copiedAt(ago(3 * DAY)) })],
   ['is current if one of two jobs works', [], otherJob('103-1', {}, { failCount: 1 })],
-  ['is as old as the newer of two', lacks('old', /3 min old/), itsJob({ disabled: true }), otherJob('103-1', { disabled: true }, { lastSync: ago(DAY) }), unsearched],
+  ['is as old as the newer of two', lacks('old', /3 min old/), itsJob({ disabled: true }), otherJob('103-1', { disabled: true }, { ...copiedAt(ago(DAY)) }), unsearched],
   ['is not current without a state', lacks('old', 'not copied yet'), noState],
   ['is unknown if the states are', lacks('unknown', /timeout/), broken('replicationState')],
   ['is unknown while its node is down', lacks('unknown', /^unknown: ovh1/), off('ovh1')],

@@ -2,6 +2,7 @@ import { test } from 'vitest';
 import { findNewJobs } from '../../../../handlers/replication/status/new-jobs.ts';
 import { MINUTE } from '../../../../src/core/basics/time-units.ts';
 import { type CommandScenario, contextOf, expectOutcome, type Row } from '../../../support/commands/command-cases.ts';
+import { copiedAt } from '../../../support/commands/replication-times.ts';
 import { answering, guest } from '../../../support/commands/scenario.ts';
 import { ago, noState, otherJob, readStates, state } from '../job-scenario.ts';
 
@@ -24,7 +25,7 @@ test.each<Row>([
   ['unless it has failed', [], state({ failCount: 1 })],
   ['unless the state is unknown', [], noState],
   ['unless the guest is gone', [], guest(103, { vmid: 104 })],
-  ['for the last thirty jobs', [...thirtyJobs.slice(0, 29).reverse(), '103-0'], ...thirtyJobs.map((id) => otherJob(id, {}, { lastSync: 0 }))],
+  ['for the last thirty jobs', [...thirtyJobs.slice(0, 29).reverse(), '103-0'], ...thirtyJobs.map((id) => otherJob(id, {}, { ...copiedAt(0) }))],
 ])('a first run may still come %s', (_name, expected, ...given) =>
-  expectOutcome(excused, expected, state({ lastSync: 0 }), createdAt(ago(15 * MINUTE)), ...given),
+  expectOutcome(excused, expected, state({ ...copiedAt(0) }), createdAt(ago(15 * MINUTE)), ...given),
 );

@@ -3,6 +3,7 @@ import { parseSnapshotVolumes } from '../../../../src/core/pve/guest-config.ts';
 import { planOf } from '../../../support/commands/call-command.ts';
 import { fourNodes, NOW } from '../../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../../../support/commands/fake-nodes.ts';
+import { copiedAt } from '../../../support/commands/replication-times.ts';
 import { everyone, HOUR, scheduledSnapshot } from '../schedule/scheduled-guests.ts';
 
 const expired = scheduledSnapshot('hourly', NOW / 1000 - 100 * HOUR);
@@ -26,7 +27,7 @@ test.each<[string, boolean, Given]>([
   world.snapshots[103] = [expired, scheduledSnapshot('hourly', NOW / 1000)];
   world.snapshotVolumes = { 103: [...parseSnapshotVolumes(expired.name, { rootfs: 'local-zfs:subvol-103-disk-0', ...more })] };
   world.nodes = world.nodes.map((node) => ({ ...node, uptime: hoursUp * HOUR }));
-  world.states = world.states.map((state) => ({ ...state, lastSync: NOW / 1000 - hoursSinceSync * HOUR }));
+  world.states = world.states.map((state) => ({ ...state, ...copiedAt(NOW / 1000 - hoursSinceSync * HOUR) }));
   const zfsSnapshots = async () => zfsOf(onDisk ? [zfsSnapshot(expired.name, 100)] : []);
   const nodes = fakeNodes(onDisk === undefined ? [] : ['ovh1'], { zfsSnapshots });
   const { steps } = await planOf('snapshot keep', {}, world, { defaults, nodes });
@@ -42,7 +43,7 @@ test.each([
   world.snapshots[103] = [expired];
   world.nodes = world.nodes.map((node) => ({ ...node, uptime: HOUR }));
   world.guests = world.guests.map((guest) => ({ ...guest, uptime: 10 }));
-  world.states = world.states.map((state) => ({ ...state, lastSync: now - 60 }));
+  world.states = world.states.map((state) => ({ ...state, ...copiedAt(now - 60) }));
   world.tasks = [{ type, start: now - 20, end: now - 10 } as never];
   const wanted = { vmid: '103', snapshot: expired.name };
   const { steps, observations } = await planOf('snapshot delete', wanted, world, { nodes: fakeNodes([]) });

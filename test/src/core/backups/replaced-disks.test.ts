@@ -1,8 +1,13 @@
 import { expect, test } from 'vitest';
-import { noteReplacedDisks, withReplacedDisks } from '../../../../src/core/backups/replaced-disks.ts';
+import {
+  noteReplacedDisks,
+  recordReplacedDisks,
+  withReplacedDisks,
+} from '../../../../src/core/backups/replaced-disks.ts';
 import type { ClusterConnection } from '../../../../src/core/cluster/cluster.ts';
 import { replaceStep } from '../../../../src/core/operations/guest/restore.ts';
 import type { StepState } from '../../../../src/core/plans/request.ts';
+import { copiedAt, copiedBeforeRestoreAt } from '../../../support/commands/replication-times.ts';
 
 const RESTORED_AT = 0x6b000000;
 const UPID = 'UPID:ovh1:00000001:00000001:6B000000:vzrestore:103:bascule@pve!operate:';
@@ -21,11 +26,14 @@ test.each<[string, StepState, number, number, boolean]>([
   };
   const step = replaceStep({ node: 'ovh1', type: 'lxc', vmid: 103, name: 'wiki' }, 'nas:backup/a', '', {});
   await noteReplacedDisks(store, 'off', step, { name: 'replace', says: '', note: '', sent: 1, state, upid: UPID });
-  const connection = { name: 'off', reader: () => ({ replicationState: async () => [{ guest, lastSync }] }) };
+  const connection = {
+    name: 'off',
+    reader: () => ({ replicationState: async () => [{ guest, ...copiedAt(lastSync) }] }),
+  };
   const [job] = await withReplacedDisks(connection as unknown as ClusterConnection, store, async () => [])
     .reader()
     .replicationState('ovh1');
-  expect(job?.hasReplacedDisks === true).toBe(expected);
+  expect(job).toMatchObject(expected ? copiedBeforeRestoreAt(lastSync) : copiedAt(lastSync));
 });
 
 test.each([
@@ -41,4 +49,19 @@ test.each([
     .replicationJobs();
   expect(jobs.map((job) => job.lastSeenWithReplacedDisks)).toEqual(expected);
   expect(Object.keys(given)).toEqual(['replicationJobs']);
+});
+
+test.each([
+  ['a later overwrite', { 103: 9 }, { 103: 9, 104: 5 }, 1],
+  ['that of another guest', { 105: 1 }, { 103: 5, 104: 5, 105: 1 }, 1],
+  ['no earlier one', { 103: 4 }, { 103: 5, 104: 5 }, 0],
+  ['none twice', { 103: 5 }, { 103: 5, 104: 5 }, 0],
+])('the record takes %s', async (_, seen, expected, writes) => {
+  const saved: string[] = [];
+  const store = {
+    setting: async () => JSON.stringify({ 103: 5, 104: 5 }),
+    saveSetting: async (_name: string, value: string) => void saved.push(value),
+  };
+  expect(await recordReplacedDisks(store, 'off', seen)).toEqual(expected);
+  expect(saved).toEqual(Array(writes).fill(JSON.stringify(expected)));
 });

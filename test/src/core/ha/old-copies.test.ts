@@ -3,6 +3,7 @@ import type { ReplicationState } from '../../../../src/core/cluster/cluster.ts';
 import { readHaView } from '../../../../src/core/ha/ha-moves.ts';
 import { readOldCopies } from '../../../../src/core/ha/old-copies.ts';
 import { anywhere, type FakeWorld, fakeView, fourNodes, job } from '../../../support/commands/fake-cluster-reader.ts';
+import { copiedAt } from '../../../support/commands/replication-times.ts';
 
 interface Given extends Partial<FakeWorld> {
   readonly away?: string;
@@ -18,7 +19,7 @@ async function copiesOn(node: string, { away, named, isHaUnread, ...given }: Giv
   return readOldCopies(reader, isHaUnread ? undefined : await readHaView(reader), node, named);
 }
 
-const run = (more: Partial<ReplicationState> = {}) => ({ ...fourNodes().states[0]!, lastSync: 0, ...more });
+const run = (more: Partial<ReplicationState> = {}) => ({ ...fourNodes().states[0]!, ...copiedAt(0), ...more });
 const SERVICE = { sid: 'ct:103', node: 'ovh1' };
 const preferring = (name: string, strict = false) => ({
   services: [SERVICE],
@@ -27,19 +28,19 @@ const preferring = (name: string, strict = false) => ({
 const TO_OVH3 = job('103-0', 'ovh1', 'ovh3');
 const DISABLED = { ...TO_OVH3, disabled: true };
 const TO_OVH2 = job('103-1', 'ovh1', 'ovh2');
-const SYNCED_OVH2 = run({ id: '103-1', lastSync: 1_800_000_000 });
+const SYNCED_OVH2 = run({ id: '103-1', ...copiedAt(1_800_000_000) });
 
 // biome-ignore format: this is a table
 test.each<[string, Given, object[]]>([
   ['a job that has not run', {}, [{ seen: 'untouched', mayHaveLostChanges: true, hosts: ['ovh1'], isHostAway: false, judged: { vmid: 103, nodeIs: 'joined' } }]],
   ['a job that has not turned round', { jobs: [job('103-0', 'ovh3', 'ovh1')] }, [{ jobs: [{ id: '103-0' }] }]],
-  ['a finished run', { states: [run({ lastSync: 1_800_000_000 })] }, [{ seen: 'overwritten', mayHaveLostChanges: false }]],
+  ['a finished run', { states: [run({ ...copiedAt(1_800_000_000) })] }, [{ seen: 'overwritten', mayHaveLostChanges: false }]],
   ['a finished run to another node', { jobs: [TO_OVH2, TO_OVH3], states: [SYNCED_OVH2, run()] }, [{ seen: 'untouched', mayHaveLostChanges: true }]],
   ['a run under way', { states: [run({ running: true })] }, [{ seen: 'being-written' }]],
   ['a run that cannot reach the node', { states: [run({ running: true })], away: 'ovh3' }, [{ seen: 'untouched', isRunWaiting: false, judged: { nodeIs: 'away' } }]],
   ['such a run of a disabled job', { jobs: [DISABLED], states: [run({ running: true })], away: 'ovh3' }, [{ isRunWaiting: true, judged: { state: 'to-be-overwritten' } }]],
   ['a disabled job whose run has ended', { jobs: [DISABLED], away: 'ovh3' }, [{ isRunWaiting: false, judged: { state: 'kept' } }]],
-  ['a run to an absent node that has no lost changes', { jobs: [DISABLED], states: [run({ running: true, lastSync: 1_800_000_000 })], away: 'ovh3' }, [{ isRunWaiting: false }]],
+  ['a run to an absent node that has no lost changes', { jobs: [DISABLED], states: [run({ running: true, ...copiedAt(1_800_000_000) })], away: 'ovh3' }, [{ isRunWaiting: false }]],
   ['a move under way', { services: [{ ...SERVICE, crmState: 'migrate' }] }, [{ seen: 'being-written' }]],
   ['a failure while sending', { states: [run({ error: "command 'pvesm export local-zfs:x' failed" })] }, [{ seen: 'failed-run' }]],
   ['a failure before sending', { states: [run({ error: "command 'pvesr prepare-local-job' failed" })] }, [{ seen: 'untouched' }]],

@@ -6,6 +6,7 @@ import type { ClusterReader } from '../../../../src/core/cluster/cluster.ts';
 import type { SurvivalCheck } from '../../../../src/core/ha/survival-check.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { noJob, otherJob, state } from '../../../handlers/replication/job-scenario.ts';
+import { copiedAt } from '../../../support/commands/replication-times.ts';
 import {
   answering,
   arm,
@@ -101,7 +102,7 @@ test.each<[string, string | RegExp, ...Given[]]>([
   ['under HA with a target of another architecture', /^alert: ovh3 has an aarch64/, strict, arm('ovh3')],
   ['under HA with a disabled job', 'undecided', strict, itsJob({ disabled: true })],
   ['under HA with a disabled job and a bridge of one node', /^alert: ovh3 has no bridge/, strict, itsJob({ disabled: true }), noBridge('ovh3')],
-  ['under HA during its first copy', 'undecided', strict, state({ lastSync: 0 })],
+  ['under HA during its first copy', 'undecided', strict, state({ ...copiedAt(0) })],
   ['under HA just after a failover, before its job has turned round', 'undecided', strict, guest(103, { node: 'ovh3' })],
   ['under HA whose nightly replica is there', 'starts', strict, nightly, onTarget(ROOT)],
   ['under HA whose nightly replica was deleted', /^alert: ovh3 no longer has the replica of rootfs; .*replication run job:103-0/, strict, nightly, onTarget()],
@@ -122,7 +123,7 @@ test.each<[string, string | RegExp, ...Given[]]>([
   ['with a job and a bridge of one node', /^line: ovh3 has no bridge/, noBridge('ovh3')],
   ['with two jobs, of which one target fits', 'starts', noBridge('ovh3'), otherJob('103-1', { target: 'ovh2' })],
   ['with a disabled job', /^line: .*103-0 to ovh3 is disabled/, itsJob({ disabled: true })],
-  ['with a job that makes its first copy', 'starts', state({ lastSync: 0 })],
+  ['with a job that makes its first copy', 'starts', state({ ...copiedAt(0) })],
   ['with neither HA nor a job', 'nothing', noJob, backupsTo('backups')],
   ['with neither, and backups only on its own node', 'line: backups on its node', noJob, backupsTo('local')],
   ['with neither, and backups there and elsewhere', 'nothing', noJob, backupsTo('local', 'backups')],
@@ -167,5 +168,7 @@ test('storages are listed once a day, and again after a change by Bascule or for
 test('a deleted replica counts as sent again by the next sync, without another listing', async () => {
   const before = await check(site(strict, nightly, onTarget()));
   expect(gistOf(await check(site(strict, nightly, onTarget()), before, 60))).toMatch(/^alert/);
-  expect(gistOf(await check(site(strict, nightly, onTarget(), state({ lastSync: 2e9 })), before, 60))).toBe('starts');
+  expect(gistOf(await check(site(strict, nightly, onTarget(), state({ ...copiedAt(2e9) })), before, 60))).toBe(
+    'starts',
+  );
 });

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { findKeptDisks } from '../../../../src/core/old-disks/find-kept.ts';
+import { copiedAt } from '../../../support/commands/replication-times.ts';
 import {
   answering,
   contextOf,
@@ -17,7 +18,8 @@ import { OLD_DISK, setAside } from '../../../support/commands/set-aside.ts';
 const NEW_DISK = 'local-zfs:subvol-103-disk-1';
 const listing = (...volids: string[]) => answering({ disksOf: async () => volids });
 const atHome = guest(103, { node: 'ovh2' });
-const lastSync = (at: number) => answering({ replicationState: async () => [{ id: '103-0', lastSync: at } as never] });
+const lastSync = (at: number) =>
+  answering({ replicationState: async () => [{ id: '103-0', ...copiedAt(at) } as never] });
 const KEPT = { volids: [OLD_DISK], unusedKeys: {} };
 const GONE = { volids: [], unusedKeys: {} };
 const UNCHECKED = { ...KEPT, isUnchecked: true };

@@ -8,6 +8,7 @@ import {
 } from '../../../../src/core/pve/replication-health.ts';
 import { replicationJobFrom, replicationStateFrom } from '../../../../src/core/pve/replication-jobs.ts';
 import { readPolledReplicationJobs } from '../../../../src/monitoring/detectors/replication/job.ts';
+import { copiedAt } from '../../../support/commands/replication-times.ts';
 import { answers, recordings } from '../../monitoring/detector-driver.ts';
 
 test.each(recordings('replication').filter(({ expected }) => expected.jobs))(
@@ -42,11 +43,11 @@ const paris = (time: string) => Date.parse(`2027-01-${time}+01:00`) / 1000;
 /** Proxmox then counts the next run from 1970. */
 const requested = (schedule: string, lastSync: number, nextSync: number) => ({
   schedule,
-  lastSync,
+  ...copiedAt(lastSync),
   lastTry: 0,
   nextSync,
 });
-const nightly = { schedule: '22:30', lastSync: paris('14T22:30'), lastTry: paris('14T22:30') };
+const nightly = { schedule: '22:30', ...copiedAt(paris('14T22:30')), lastTry: paris('14T22:30') };
 const officeHours = requested('mon..fri 8..18:00', paris('15T18:00'), 7 * 3600);
 
 const runningInUtc = {
@@ -64,8 +65,8 @@ test.each<[string, string, Partial<ReplicationRow> & { now?: number; zone?: stri
   ['disabled after a failure', 'disabled', { disabled: true, failCount: 1 }],
   ['trying again', 'failing', { running: true, failCount: 1 }],
   ['unsuccessful once', 'failing', { failCount: 1 }],
-  ['new', 'never-synced', { lastSync: 0 }],
-  ['making its first copy', 'never-synced', { lastSync: 0, running: true }],
+  ['new', 'never-synced', { ...copiedAt(0) }],
+  ['making its first copy', 'never-synced', { ...copiedAt(0), running: true }],
   ['five minutes late', 'ok', { now: NOW + 300 }],
   ['over five minutes late', 'overdue', { now: NOW + 301 }],
   ['two rounds and five minutes late', 'ok', { now: NOW + 320, duration: 10 }],
@@ -73,7 +74,7 @@ test.each<[string, string, Partial<ReplicationRow> & { now?: number; zone?: stri
   ['over twenty minutes late after a run of a day', 'overdue', { now: NOW + 1201, duration: 86_400 }],
   ['running for five minutes', 'running', { running: true, lastTry: NOW, now: NOW + 300 }],
   ['running for longer', 'overdue', { running: true, lastTry: NOW, now: NOW + 301 }],
-  ['just starting with an old copy', 'overdue', { running: true, lastTry: NOW, lastSync: NOW - 3600 }],
+  ['just starting with an old copy', 'overdue', { running: true, lastTry: NOW, ...copiedAt(NOW - 3600) }],
   ['requested with a recent copy', 'ok', requested('*/15', NOW - 900, 900)],
   ['requested with an old copy', 'overdue', requested('*/15', NOW - 3600, 900)],
   ['nightly, before its next night', 'ok', { ...nightly, nextSync: paris('15T22:30'), now: paris('15T22:00') }],
@@ -83,6 +84,6 @@ test.each<[string, string, Partial<ReplicationRow> & { now?: number; zone?: stri
   ['for weekdays, and still only requested on Monday', 'overdue', { ...officeHours, now: paris('18T08:06') }],
 ])('a replication job that is %s counts as %s', (_, health, { now = NOW, zone = 'Europe/Paris', ...change }) => {
   const job = { id: '103-0', guest: 103, target: 'ovh3', schedule: '*/15', removing: false, disabled: false };
-  const row = { ...job, running: false, failCount: 0, lastSync: NOW - 900, lastTry: NOW - 900, nextSync: NOW, ...change };
+  const row = { ...job, running: false, failCount: 0, ...copiedAt(NOW - 900), lastTry: NOW - 900, nextSync: NOW, ...change };
   expect(replicationHealth({ ...row, queue: replicationQueueOf([row]) }, now, zone)).toBe(health);
 });
