@@ -4,7 +4,7 @@ import { existsSync, globSync, statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { relative, resolve, sep } from 'node:path';
 import { changedFiles, filesIn, mainBase } from './changes.ts';
-import { guardsDataOrAccess, isSource, lacksEverydayTest, mirroredTests, needsAttacks } from './mirrored-tests.ts';
+import { isSource, lacksEverydayTest, mirroredTests, needsAttacks } from './mirrored-tests.ts';
 
 // `npm run check [FILE…]`: types, lint, all of `npm test`, the slow tests at the mirrored paths of the changed or named
 // files, and the attacks if those files decide who may do what. It ends with advice, which never fails it.
@@ -71,10 +71,10 @@ const untested = present.filter((file) => lacksEverydayTest(file, allTests));
 if (untested.length > 0) console.log(['These changed files have no everyday test:', ...untested].join('\n  '));
 
 // A test that fails catches nothing, so the list would mislead.
-const guarding = sources.filter(guardsDataOrAccess);
-if (base && guarding.length > 0 && results.every(Boolean)) {
-  console.log('Advice: these changed conditions guard data or access. Add a row where dropping one could hurt a user.');
-  const paths = guarding.flatMap((file) => ['--in', file]);
-  spawnSync('npm', ['run', '--silent', 'conditions', '--', ...paths], { stdio: 'inherit' });
+if (base && sources.length > 0 && results.every(Boolean)) {
+  console.log(
+    'Advice: no everyday test needs these changed conditions. Add a row where dropping one could hurt a user.',
+  );
+  spawnSync('npm', ['run', '--silent', 'conditions'], { stdio: 'inherit' });
 }
 process.exitCode = results.every(Boolean) ? 0 : 1;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { guardsDataOrAccess, lacksEverydayTest, mirroredTests, needsAttacks } from './mirrored-tests.ts';
+import { lacksEverydayTest, mirroredTests, needsAttacks } from './mirrored-tests.ts';
 
 const TESTS = [
   'test/adapters/ssh/agent/files/vm-restore.slow.test.ts',
@@ -46,16 +46,4 @@ test.each([
   ['is no source', 'package.json', false],
 ])('a file that %s (%s) lacks an everyday test: %s', (_, file, expected) => {
   expect(lacksEverydayTest(file, TESTS)).toBe(expected);
-});
-
-test.each([
-  ['src/access/read-only.ts', true],
-  ['src/core/backups/usable-backups.ts', true],
-  ['handlers/guest/destroy/plan.ts', true],
-  ['handlers/ssh/grant.ts', true],
-  ['handlers/checks/README.md', false],
-  ['handlers/help.ts', false],
-  ['test/src/access/read-only.test.ts', false],
-])('whether %s guards data or access: %s', (file, guards) => {
-  expect(guardsDataOrAccess(file)).toBe(guards);
 });

@@ -3,11 +3,6 @@ import { basename, dirname } from 'node:path';
 const TEST_ENDING = /(\.slow|\.attack)?\.test\.ts$/;
 const PERL_MODULES = 'adapters/ssh/agent/lib/Bascule/';
 const GUARDS_ACCESS = /^(src\/access|src\/requests|policies)\/(?!.*\.md$)/;
-const GUARDS_DATA_OR_KEYS = [
-  /^src\/(runs|core\/(backups|operations|people|plans))\//,
-  /^handlers\/(2fa|approval|backup|checks|disk|failover|file|person|replication|schedules|snapshot|ssh|storage)\//,
-  /^handlers\/guest\/(destroy|migration|protection|restore|backups|snapshots)\b/,
-];
 const NOT_EVERYDAY = /^test\/(system|attacks|fuzz\/input)\/|\.slow\.test\.ts$/;
 
 export const isSource = (file: string): boolean =>
@@ -15,10 +10,6 @@ export const isSource = (file: string): boolean =>
 
 /** The attacks have no mirrored paths. They all run when a file changes that decides who may do what. */
 export const needsAttacks = (file: string): boolean => GUARDS_ACCESS.test(file);
-
-/** Whether a condition that is lost from this file could cost somebody data, or let the wrong person in. */
-export const guardsDataOrAccess = (file: string): boolean =>
-  isSource(file) && [GUARDS_ACCESS, ...GUARDS_DATA_OR_KEYS].some((paths) => paths.test(file));
 
 /** Whether `npm test` has no test at the path of this source file, nor one that stands in for it by the rules below. */
 export function lacksEverydayTest(file: string, tests: readonly string[]): boolean {

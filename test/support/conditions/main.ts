@@ -6,7 +6,7 @@ import { parseArgs } from 'node:util';
 import { startVitest } from 'vitest/node';
 import { PROJECTS } from '../../vitest.config.ts';
 import { changedFiles, changedLines, filesIn, mainBase } from '../check/changes.ts';
-import { guardsDataOrAccess, mirroredTests } from '../check/mirrored-tests.ts';
+import { isSource, mirroredTests } from '../check/mirrored-tests.ts';
 import { instrument } from './instrument.ts';
 import { FOLDER_VARIABLE, type List, note, readNotes, writeSources } from './notes.ts';
 
@@ -33,7 +33,7 @@ const { values: options, positionals: namedTests } = parseArgs({
 function instrumentWantedFiles() {
   const base = options.whole ? undefined : (options.base ?? mainBase());
   if (!base && !options.whole) throw new Error('Git knows no branch main here. Add --base COMMIT or --whole.');
-  const present = options.in ? filesIn(...options.in) : filesIn('.').filter(guardsDataOrAccess);
+  const present = options.in ? filesIn(...options.in) : filesIn('.').filter(isSource);
   const changed = new Set(base ? changedFiles(base) : present);
   return present
     .filter((file) => changed.has(file) && file.endsWith('.ts') && !file.endsWith('.test.ts'))
