@@ -24,6 +24,7 @@ import type { Person } from '../core/people/person.ts';
 import type { StoredOffer } from '../core/store/store.ts';
 import { openDetails } from '../messages/details.ts';
 import { isFreshAnswer, type Notices } from '../messages/notices.ts';
+import { ownerOfOffer } from '../requests/alternatives.ts';
 import { newRequestId } from '../requests/draft.ts';
 import { commandPrefixAt } from '../requests/planning.ts';
 import { failureCard, internalErrorCard } from '../requests/refusal-cards.ts';
@@ -220,8 +221,9 @@ export class ChatReceiver implements ChatListener {
     const meant = await this.#chooseCluster(parsed, person, ask);
     const about = parsed.command.needsCluster === false ? undefined : meant.cluster;
     onCluster(about);
+    const offeredBy = offer && ownerOfOffer(offer);
     await this.#dispatch.run(
-      { ask: this.#namingCluster(ask, about), person, doubt, cameAtMs, ...meant, isFromButton: true },
+      { ask: this.#namingCluster(ask, about), person, doubt, cameAtMs, ...meant, isFromButton: true, offeredBy },
       root,
     );
   }

@@ -20,6 +20,8 @@ export interface Submitter {
   readonly place: ChatPlace;
   /** The earlier request whose plan has changed, and which this one replaces. */
   readonly replaces?: RequestRecord;
+  /** The id of the request on whose card this one was offered. */
+  readonly offeredBy?: string | undefined;
   /** Why people are asked again. */
   readonly note?: string;
   /** It is refused unless it may run without anybody's approval. */

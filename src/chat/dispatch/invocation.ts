@@ -32,6 +32,8 @@ export interface CommandInvocation {
   readonly isAmongOthers?: true;
   /** It came from a button, so only that person sees the answer, and a request's card is posted as a message of its own. */
   readonly isFromButton?: true;
+  /** The id of the request whose card had that button. */
+  readonly offeredBy?: string | undefined;
 }
 
 /** What every kind of command is run with. */

@@ -48,7 +48,7 @@ export async function runChangeCommand(
   if (asked.cluster !== undefined && clusters.size > 1 && !isForAll) options[CLUSTER_OPTION] = asked.cluster;
   await assertBelowWaitingLimit(asked, command, tools.parts);
   const reply = asked.isFromButton ? undefined : ask.reply;
-  const submitter = { person, actor: ask.actor, place: ask.place, reply };
+  const submitter = { person, actor: ask.actor, place: ask.place, reply, offeredBy: asked.offeredBy };
   await againIfReservationLost(async () => {
     let plan = await withWaitingNote(asked, tools.parts, (onLongWait) =>
       planning.plan(command, values, {

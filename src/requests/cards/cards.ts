@@ -13,6 +13,7 @@ import {
 } from '../../core/plans/script-stop.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { APPROVAL_NEEDED, CANCEL_REQUEST } from '../../core/text/common-words.ts';
+import { asAlternativeTo } from '../alternatives.ts';
 import { linesOfNote } from '../refusal-cards.ts';
 import { jointResultCard } from '../several-guests/joint-result-card.ts';
 import { listGuestsByState, readMemberResults } from '../several-guests/member-results.ts';
@@ -42,7 +43,9 @@ export function requestCard(request: RequestRecord, scene: RequestCardContext): 
       const preview = request.plan.members
         ? previewOfSeveral(request.plan, scene.command)
         : scene.command?.preview(request.plan);
-      const offers = [...risks, preview].flatMap((part) => part?.offers ?? []);
+      const offers = [...risks, preview]
+        .flatMap((part) => part?.offers ?? [])
+        .map((offer) => asAlternativeTo(request, offer));
       if (typedNotes(request) !== undefined)
         offers.push({ label: 'Show the notes', command: 'approval show', options: { id: request.id } });
       return { ...waitingRequestCard(request, scene), offers };

@@ -1,0 +1,35 @@
+import type { CommandOffer } from '../core/chat/card.ts';
+import { NOT_STARTED_STATES, type RequestRecord } from '../core/plans/request.ts';
+import type { StoredOffer } from '../core/store/store.ts';
+import { ANSWER_NOTICE_PREFIX } from '../messages/notices.ts';
+
+/**
+ * A plan may offer the same command with other options, as `destroy` does with a last backup. Whoever takes that has
+ * changed their mind, so nobody may still approve the first plan. Other buttons, such as Stop task, only prepare it.
+ */
+
+/** A selection of guests may begin with a container in one request, and with a VM in the other. */
+const isSameCommand = (one: string, other: string): boolean =>
+  one.replace(/^(ct|vm) /, '') === other.replace(/^(ct|vm) /, '');
+
+/** The id of the request or answer on whose card a button is. */
+export const ownerOfOffer = ({ notice }: Pick<StoredOffer, 'notice'>): string | undefined =>
+  notice.startsWith(ANSWER_NOTICE_PREFIX) ? notice.slice(ANSWER_NOTICE_PREFIX.length) : undefined;
+
+type Asked = Pick<RequestRecord, 'command' | 'requester'>;
+
+/** `accepted` was made by a button on the card of `parent`. */
+export const isWithdrawnBy = (parent: Asked & Pick<RequestRecord, 'state'>, accepted: Asked): boolean =>
+  NOT_STARTED_STATES.includes(parent.state) &&
+  parent.requester === accepted.requester &&
+  isSameCommand(parent.command, accepted.command);
+
+/** What takes the place of a request keeps its set time and its reason. */
+export function asAlternativeTo(
+  request: Pick<RequestRecord, 'command' | 'options'>,
+  offer: CommandOffer,
+): CommandOffer {
+  if (!isSameCommand(request.command, offer.command)) return offer;
+  const { at, reason } = request.options;
+  return { ...offer, options: { ...(at && { at }), ...(reason && { reason }), ...offer.options } };
+}
