@@ -55,6 +55,8 @@ async function run(context: ScheduleContext): Promise<void> {
   const vmids = await findGuestsToRead(before, now, context);
   const { guests, unread, endings } = await readEndings(vmids, before.endings, context);
   await noteShownReminders(endings, now, context);
+  const down = endings.length > 0 ? await context.guestsDown?.() : undefined;
+  for (const ending of endings) ending.isGuestDown = down?.has(ending.vmid) || undefined;
   const due = (step: ReturnType<typeof dueStep>) => endings.filter((ending) => dueStep(ending, now) === step);
   for (const ending of due('delete').filter(({ vmid }) => !guests.has(vmid)))
     ending.waitsFor = 'the guest’s snapshots cannot be read';
@@ -131,6 +133,7 @@ async function deleteWhatIsFree(
     ending.waitsFor = whyDeletionWaits({
       isReadOnly,
       neededBy: findRequestNeeding(ending, users)?.id,
+      isGuestDown: ending.isGuestDown,
       lock,
       wasRolledBack: recent?.tasks.some(({ type }) => type.endsWith('rollback')),
       isBackupRunning: backups && backups.length > 0,

@@ -32,7 +32,13 @@ export const keepOffer = (options: { readonly vmid: string; readonly snapshot: s
 
 export function reminderNotice({ key, names }: NonNullable<Ending['reminder']>, group: Group, zone: string): Notice {
   const title = `Reminder: a snapshot will be deleted after ${formatDateAndTime(names, zone)}`;
-  const lines = [nameSnapshot(group), 'If you no longer need it, there is nothing to do.'];
+  const down = group.filter(({ isGuestDown }) => isGuestDown);
+  const waits = cardText`An alert says that ${nameGuests(down)} ${down.length === 1 ? 'is' : 'are'} down. The deletion waits until that has ended.`;
+  const lines = [
+    nameSnapshot(group),
+    ...(down.length > 0 ? [waits] : []),
+    'If you no longer need it, there is nothing to do.',
+  ];
   return { key, card: { title, tone: 'plain', lines }, offers: [keepOffer(optionsFor(group))] };
 }
 

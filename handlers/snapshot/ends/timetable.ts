@@ -24,6 +24,8 @@ export const endingSchema = z.object({
   /** Why it is still there, although it is due, and since when. */
   waitsFor: z.string().optional(),
   waitsSince: z.number().optional(),
+  /** An open alert says so. The snapshot may then be the way back. */
+  isGuestDown: z.boolean().optional(),
 });
 export type Ending = z.infer<typeof endingSchema>;
 
@@ -70,6 +72,7 @@ export interface Surroundings {
   readonly isReadOnly: boolean;
   /** The id of an open request that needs the snapshot. */
   readonly neededBy: string | undefined;
+  readonly isGuestDown?: boolean | undefined;
   readonly lock: string | undefined;
   /** Whether the guest was rolled back in the last day. It is undefined if that cannot be read. */
   readonly wasRolledBack: boolean | undefined;
@@ -80,6 +83,7 @@ export interface Surroundings {
 export function whyDeletionWaits(found: Surroundings): string | undefined {
   if (found.isReadOnly) return 'Bascule is in read-only mode';
   if (found.neededBy) return `request ${found.neededBy} needs it`;
+  if (found.isGuestDown) return 'an open alert says that the guest is down';
   if (found.lock) return `the guest is locked (${found.lock})`;
   if (found.wasRolledBack === undefined || found.isBackupRunning === undefined)
     return 'the tasks of its node cannot be read';

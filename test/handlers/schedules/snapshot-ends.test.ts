@@ -3,6 +3,7 @@ import { snapshotEnds } from '../../../handlers/schedules/snapshot-ends.ts';
 import { whyDeletionWaits } from '../../../handlers/snapshot/ends/timetable.ts';
 import type { Notice, ScheduleContext } from '../../../src/core/commands/schedule.ts';
 import { formatStamp } from '../../../src/core/plans/plan.ts';
+import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { planContext } from '../../support/commands/call-command.ts';
 import { fourNodes, NOW, snapshot, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { recalling } from '../../support/commands/recalling.ts';
@@ -117,8 +118,19 @@ test('after a gap in the store, all guests are searched for ends', async () => {
   expect(await site.runAt(4)).toEqual(['4: delete 110,117']);
 });
 
+test('a snapshot stays while its guest is down, and the reminder says so', async () => {
+  const site = siteWithEnds(48);
+  site.context.guestsDown = async () => new Set([110]);
+  expect(await site.runAt(0, 23, 23.5, 48)).toEqual(['23: Reminder', '48: delete 117']);
+  const lines = [...site.notices.values()].flatMap(({ card }) => card.lines ?? []).map(cardTextAsString);
+  expect(lines.join('\n')).toMatch(/An alert says that 110 \w+ is down. The deletion waits/);
+  site.context.guestsDown = async () => new Set();
+  expect(await site.runAt(49)).toEqual(['49: delete 110']);
+});
+
 test.each([
   [{}, undefined],
+  [{ isGuestDown: true }, 'an open alert says that the guest is down'],
   [{ isReadOnly: true }, 'Bascule is in read-only mode'],
   [{ lock: 'backup' }, 'the guest is locked (backup)'],
   [{ wasRolledBack: true }, 'the guest was rolled back in the last 24 hours'],
