@@ -33,6 +33,19 @@ test('after a reboot, not all is back while a guest is off that ran until its no
   expect(cluster.lives(9)).toEqual(one(/^a is up after its outage, with 1 guest still DOWN\n.*at boot: 101\n/));
 });
 
+test.each([
+  ['is named', [], one(/^NOT back after the outage of a: 1 guest\nGuests of a no longer exist on any node/)],
+  ['is not missed once it is listed again', [guest(101, { status: 'running' })], one('^All back')],
+])('after an outage, a guest that ran there and has vanished %s', (_name, later, expected) => {
+  const cluster = new HostsDriver();
+  const others = [102, 103].map((vmid) => guest(vmid, { status: 'running' }));
+  cluster.rows = [guest(101, { status: 'running' }), ...others];
+  cluster.reboots('node-lost').rows = others;
+  cluster.lives(1);
+  cluster.rows = [...others, ...later];
+  expect(cluster.lives(9)).toEqual(expected);
+});
+
 test.each([nasAway, guest(103, { hastate: 'error' })])('after a reboot, %o is not back when it is removed', (row) => {
   const cluster = new HostsDriver().reboots();
   cluster.rows = [row];
