@@ -1,9 +1,9 @@
 import { DAY, MINUTE } from '../../src/core/basics/time-units.ts';
 import { SCHEDULED_SNAPSHOT_NAME } from '../../src/core/site/house-rules.ts';
-import { meansNoEnd } from '../../src/core/text/read-duration.ts';
+import { asMinutesAndMonths, meansNoEnd } from '../../src/core/text/read-duration.ts';
 import { AUTOSNAP_NAME } from '../guest/snapshots.ts';
 import { untilTimeOption } from './alerts.ts';
-import { defineOption, durationReader, type OptionReading, quoteTyped } from './define.ts';
+import { checkTimeText, defineOption, durationReader, type OptionReading, quoteTyped } from './define.ts';
 
 /** Proxmox reads the name as a pve-configid, in which upper and lower case differ. */
 function readSnapshot(text: string): OptionReading<string> {
@@ -49,14 +49,33 @@ export function readRemark(text: string): { value: string } | { problem: string 
   return { value: text };
 }
 
+/** As minutes, a bare `m` would delete snapshots that somebody meant to keep for months. */
+function minutesOrMonths<T>(read: (text: string) => OptionReading<T>) {
+  return {
+    read: (text: string): OptionReading<T> => {
+      const both = asMinutesAndMonths(text);
+      if (!both) return read(text);
+      return { problem: `${quoteTyped(text)} may mean minutes or months: write ${both.minutes} or ${both.months}` };
+    },
+    meanings(text: string) {
+      const both = asMinutesAndMonths(text.trim());
+      if (!both) return [];
+      return [
+        { label: both.minutes.replace(/\s*min/, ' minutes'), value: both.minutes },
+        { label: both.months.replace(/\s*mo/, ' months'), value: both.months },
+      ];
+    },
+  };
+}
+
+const readLifetime = durationReader(MINUTE, 3650 * DAY);
+
 export const olderThanOption = defineOption({
   summary: 'Only snapshots that are older than this',
   example: 'older:7d',
   takes: 'words',
-  read: durationReader(MINUTE, 3650 * DAY),
+  ...minutesOrMonths(readLifetime),
 });
-
-const readLifetime = durationReader(MINUTE, 3650 * DAY);
 
 /** `for:never` is an infinite number of seconds. */
 export const snapshotEndOptions = {
@@ -64,7 +83,12 @@ export const snapshotEndOptions = {
     summary: 'How long it is kept before Bascule deletes it; default: with no end',
     example: 'for:3d',
     takes: 'words',
-    read: (text) => (meansNoEnd(text) ? { value: Number.POSITIVE_INFINITY } : readLifetime(text)),
+    ...minutesOrMonths((text) => (meansNoEnd(text) ? { value: Number.POSITIVE_INFINITY } : readLifetime(text))),
   }),
-  until: untilTimeOption,
+  until: defineOption({
+    summary: untilTimeOption.summary,
+    example: 'until:18:00',
+    takes: 'words',
+    ...minutesOrMonths((text) => checkTimeText(text, 'future')),
+  }),
 };

@@ -192,9 +192,19 @@ export class ChatForms {
     const parsed = this.#tryParse(typed);
     if (!parsed) return [];
     const errors = fieldErrorsOf(failure, parsed);
+    const meant = Object.keys(errors).flatMap((name) => this.#buttonsForMeanings(parsed, name, actor));
+    if (meant.length > 0) return meant;
     if (!Object.keys(errors).some((name) => canBeCorrected(name, failure, parsed))) return [];
     const command = shownCommandName(parsed.command);
     return [this.#drafts.saveAsButton({ command, options: parsed.options, errors }, actor)];
+  }
+
+  #buttonsForMeanings({ command, options }: ParsedCommand, name: string, actor: Actor): readonly CardButton[] {
+    const meanings = command.options[name]?.meanings?.(options[name] ?? '') ?? [];
+    return meanings.map(({ label, value }) => ({
+      label,
+      ref: this.saveLine({ command, options: { ...options, [name]: value } }, actor),
+    }));
   }
 
   #tryParse(typed: IncomingCommand['input'] | FilledCommand) {

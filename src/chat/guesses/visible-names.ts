@@ -40,8 +40,9 @@ export async function readVisibleNames(
   const contents = await readClusterContents(viewsOf(clusters, asker, parts), asker, parts);
   const guests = contents.flatMap(({ cluster, guests: all, nodes, templates = [] }) => {
     const neighbours = nodes.filter(({ online }) => online).map(({ name }) => name);
-    return [...all, ...templates].map(({ cores, memoryTotal, name, node, tags, type, vmid }) => {
-      const sizes = { cores, memory: memoryTotal ? memoryTotal / MIB : undefined };
+    return [...all, ...templates].map(({ cores, diskTotal, memoryTotal, name, node, tags, type, vmid }) => {
+      const inMib = (bytes: number | undefined) => (bytes ? bytes / MIB : undefined);
+      const sizes = { cores, memory: inMib(memoryTotal), disk: inMib(diskTotal) };
       return { cluster, name, neighbours, node, sizes, tags, type, vmid };
     });
   });

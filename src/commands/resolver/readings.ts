@@ -116,7 +116,7 @@ function turnChangesIntoSizes(
   const { options } = placement;
   for (const slot of entry.slots.filter(isAmount)) {
     const value = options[slot.name];
-    if (!value || words.some(({ label }) => label === slot.name)) continue;
+    if (!value) continue;
     options[slot.name] = resultingSize(slot, value, words, guest);
     // In `2G more memory and 4 cores`, the cores may be the total.
     placement.isGuess ||= options[slot.name] !== value && [...placement.taken.keys()].filter(isAmount).length > 1;

@@ -1,3 +1,4 @@
+import type { DiskSize } from '../../core/cluster/guest-settings.ts';
 import type { ValueKind } from '../../core/commands/vocabulary.ts';
 import { meansNoEnd, readDuration } from '../../core/text/read-duration.ts';
 import type { Slot } from './lexicon.ts';
@@ -61,7 +62,9 @@ const READERS: Partial<Record<ValueKind, (text: string) => string | undefined>> 
   choice: (text) => text,
 };
 
-export const accepts = ({ option }: Slot, value: string): boolean => option.schema.safeParse(value).success;
+/** A value with several meanings belongs to its option too, whose refusal then asks which is meant. */
+export const accepts = ({ option }: Slot, value: string): boolean =>
+  option.schema.safeParse(value).success || (option.meanings?.(value).length ?? 0) > 0;
 
 export function evidentValue(slot: Slot, words: readonly Word[]): string | undefined {
   const [first, second] = words;
@@ -88,9 +91,15 @@ export function addedDuration(value: string, words: readonly Word[]): string {
   return isAdded && readDuration(value) !== undefined ? `+${value}` : value;
 }
 
+const MORE = 'add|more|extra|another|additional|further|plus|bigger|larger|greater|higher';
+const LESS = 'less|fewer|minus|smaller|subtract';
+const GROWS = 'increase|raise|bump|grow|extend|expand|enlarge|boost|augment|upgrade|up';
+const SHRINKS = 'reduce|decrease|lower|shrink|cut|downgrade|down|remove|away|off';
+const hasOneOf = (words: string, line: string): boolean => new RegExp(`\\b(?:${words})\\b`).test(line);
+
 /**
  * `add 2G of memory` must not become `memory:2G`, which may be less than the guest has. Returns the value that the
- * option needs, or an empty one if the person has to say it.
+ * option needs, or an empty one if the person has to say it. A line that names a direction never gets the opposite one.
  */
 export function resultingSize(
   slot: Slot,
@@ -98,15 +107,27 @@ export function resultingSize(
   words: readonly Word[],
   guest: KnownGuest | undefined,
 ): string {
-  const line = words.map(({ lower }) => lower).join(' ');
-  const isDifference =
-    /\b(?:add|by|more|extra|another|additional|less|fewer)\b/.test(line) && !/\bto \d{1,2} ?(?:[gt]|$)/.test(line);
-  // `increase memory 2G` may mean by that much, or to it.
-  const isUnsure = /^(?!.* to ).*\b(?:increase|raise|bump|reduce|decrease|lower)\b/.test(line);
-  if (!isDifference && !value.startsWith('+')) return isUnsure ? '' : value;
-  const sign = /\b(?:less|fewer|reduce|decrease|shrink|lower)\b/.test(line) ? -1 : 1;
+  const reasonAt = words.findIndex(({ label }) => label === 'reason');
+  const ownWords = reasonAt < 0 ? words : words.slice(0, reasonAt);
+  const line = ownWords.map((word) => (word.guest ? 'guest' : word.lower)).join(' ');
+  const [isUp, isDown] = [hasOneOf(`${MORE}|${GROWS}`, line), hasOneOf(`${LESS}|${SHRINKS}`, line)];
+  const present = guest?.sizes?.[slot.name];
   const amount = value.replace('+', '');
-  if (slot.option.example?.includes('+')) return sign > 0 ? `+${amount}` : '';
-  const total = String(Number(guest?.sizes?.[slot.name]) + sign * Number(slot.option.schema.safeParse(amount).data));
+  const read = slot.option.schema.safeParse(amount).data as number | DiskSize | undefined;
+  const size = Number(typeof read === 'object' ? read.mib : read);
+  const isLabelled = words.some(({ label }) => label === slot.name);
+  const saysDifference = hasOneOf(`by|${MORE}|${LESS}`, line) && !/\bto \d{1,2} ?(?:[gt]|$)/.test(line);
+
+  if (!saysDifference && !value.startsWith('+')) {
+    if (!isUp && !isDown) return value;
+    // `increase memory 2G` may mean by that much, or to it.
+    if (!isLabelled && !line.includes(' to ')) return '';
+    const goesOtherWay = present !== undefined && (size < present ? !isDown : size > present && !isUp);
+    return goesOtherWay ? '' : value;
+  }
+  // In `2G more memory and 2 cores less`, the line as a whole has no direction.
+  if (isUp && isDown) return '';
+  if (slot.option.example?.includes('+')) return isDown ? '' : `+${amount}`;
+  const total = String(Number(present) + (isDown ? -size : size));
   return accepts(slot, total) ? total : '';
 }

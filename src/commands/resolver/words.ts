@@ -14,7 +14,7 @@ export interface KnownGuest extends GuestRef {
   /** The nodes of its cluster that are online. */
   readonly neighbours: readonly string[];
   readonly tags?: readonly string[];
-  /** Its `cores`, and its `memory` in MiB, where they are known. */
+  /** Its `cores`, and its `memory` and first `disk` in MiB, where they are known. */
   readonly sizes?: Readonly<Record<string, number | undefined>>;
 }
 

@@ -63,6 +63,13 @@ export function readConfigDuration(text: string, loneM: LoneM): number | undefin
   return seconds > 0 ? seconds : undefined;
 }
 
+/** Writes a duration out both ways if its bare `m` may mean either. In `2h30m`, months could not follow the hours. */
+export function asMinutesAndMonths(text: string): { readonly minutes: string; readonly months: string } | undefined {
+  const withUnit = (unit: string) => text.replace(/(?<=\d\s*)m(?![a-z])/i, unit);
+  const [minutes, months] = [withUnit('min'), withUnit('mo')];
+  return minutes !== text && readDuration(months) !== undefined ? { minutes, months } : undefined;
+}
+
 /** Whether the text says that something has no end. `none`, `off` and `0` are left out, since they may mean no time at all. */
 export const meansNoEnd = (text: string): boolean =>
   /^(never|for ?ever|unlimited|permanent(ly)?|indefinite(ly)?|infinite|endless|(no|without)[ -]?(end|limit|expiry))$/i.test(

@@ -1,4 +1,5 @@
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
+import { snapshotEndOptions } from '../../../handlers/options/snapshots.ts';
 import { type BadOptions, expectProblem } from '../../support/commands/refusal-cases.ts';
 
 test.each<BadOptions>([
@@ -14,3 +15,21 @@ test.each<BadOptions>([
   ['snapshot create', { vmid: '103', snapshot: 'autohourly261114020001' }, /looks like a name of proxmox-autosnap/],
   ['snapshot create', { vmid: '103', snapshot: 'v3', notes: 'bascule:r-0' }, /the mark of what the bot created/],
 ])('%s %j is answered with %s', expectProblem);
+
+test.each<BadOptions>([
+  ['snapshot create', { vmid: '103', snapshot: 'v3', for: '3M' }, /minutes or months: write 3min or 3mo/],
+  ['snapshot create', { vmid: '103', snapshot: 'v3', until: '3 m' }, /minutes or months: write 3 min or 3 mo/],
+  ['snapshot extend', { vmid: '103', snapshot: 'v3', for: '1y6m' }, /write 1y6min or 1y6mo/],
+  ['snapshot delete', { older: '6m' }, /minutes or months/],
+])('a bare m in %s %j is answered with %s', expectProblem);
+
+test.each([
+  ['3m', ['3 minutes', '3 months']],
+  ['2h30m', []],
+  ['3min', []],
+  ['3mo', []],
+])('for:%s has the buttons %j, and is refused only with those', (text, labels) => {
+  const { meanings, schema } = snapshotEndOptions.for;
+  expect(meanings?.(text).map(({ label }) => label)).toEqual(labels);
+  expect(schema.safeParse(text).success).toBe(labels.length === 0);
+});
