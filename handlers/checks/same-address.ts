@@ -96,7 +96,7 @@ async function readRecoveredAlongside({ everything, joint, nodes, plan }: CheckC
 const approvedDangers = ({ previous }: CheckContext) =>
   previous?.risks.filter(({ code }) => code === 'same-address') ?? [];
 
-const START_ACTION = { lxc: 'ct.start', qemu: 'vm.start' } as const;
+export const START_ACTION = { lxc: 'ct.start', qemu: 'vm.start' } as const;
 const HARM = 'While both run, they take each other’s traffic.';
 
 const nearbyCards = ({ networks }: NetworkedGuest, fixedCards: readonly NetworkCard[]): readonly NetworkCard[] =>

@@ -23,12 +23,14 @@ export function placesForNote(messages: IncidentMessages, note: News, now: numbe
   return messages.routes(warning).flatMap((route) => (messages.reasonToHold(warning, route, now) ? [] : route.place));
 }
 
-/** The check of a returned node sees neither its QDevice connection nor restored copies of its guests. */
+/** The check of a returned node sees neither its QDevice connection nor restored copies or twins of its guests. */
 const isFaultOf = (node: string, alert: Incident): boolean =>
   alert.state === 'open' &&
   alert.heldFor !== 'silenced' &&
   openMembers(alert).some(({ kind, from, parts }) =>
-    kind === 'qdevice-lost' ? parts?.includes(node) : kind === 'guest-beside-copy' && from === node,
+    kind === 'qdevice-lost'
+      ? parts?.includes(node)
+      : kind === 'guest-twin-runs' || (kind === 'guest-beside-copy' && from === node),
   );
 
 /**

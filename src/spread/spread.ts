@@ -1,8 +1,11 @@
 import type { Observation } from '../core/alerts/news.ts';
 import { toMs } from '../core/basics/time-units.ts';
+import { hasElapsed } from '../core/clock.ts';
 import type { ChangedHostKey } from '../core/node-program/nodes.ts';
 import type { BotMembership, WakeUpBell } from '../core/store/spread.ts';
 import { LostLead, type Store } from '../core/store/store.ts';
+import type { ClusterHistory } from '../core/twins/history.ts';
+import { clusterHistoryIn } from '../monitoring/last-seen.ts';
 import { assignClusters } from './assign-clusters.ts';
 import { HungBots, type HungBotsParts } from './hung-bots.ts';
 import type { Inbox } from './inbox.ts';
@@ -19,10 +22,14 @@ export interface SpreadParts extends OwnerParts, Pick<HungBotsParts, 'notices'> 
 
 /** If no bell rings, the bot checks this often which bots live and what work waits. */
 const POLL_MS = toMs(1);
+const READ_HISTORIES_EVERY_MS = toMs(10);
 
 /** This bot is one of several that share the clusters. It claims its share, hands over the excess, and reads its letters. */
 export class Spread {
   readonly summaries: ClusterSummaries;
+  /** Every owner reads these now and then, to find the twins of its guests. */
+  readonly #forTwins: ClusterSummaries;
+  #twinsReadAt = 0;
   readonly #parts: SpreadParts;
   readonly #hung: HungBots;
   readonly #owned = new Map<string, OwnedCluster>();
@@ -39,6 +46,7 @@ export class Spread {
   constructor(parts: SpreadParts) {
     this.#parts = parts;
     this.#hung = new HungBots(parts);
+    this.#forTwins = new ClusterSummaries(parts.clock);
     this.summaries = new ClusterSummaries(parts.clock);
   }
 
@@ -103,6 +111,10 @@ export class Spread {
 
   memory(cluster: string) {
     return this.#owned.get(cluster)?.poller.memory(cluster);
+  }
+
+  historyOf(cluster: string): ClusterHistory | undefined {
+    return clusterHistoryIn(this.memory(cluster)) ?? this.#forTwins.historyOf(cluster);
   }
 
   /** The leader's exceptions must match its summaries. Other bots read none, and check a plan by their own monitoring. */
@@ -189,6 +201,15 @@ export class Spread {
       if (owned && assignedId !== id && !clustersWithRuns.includes(cluster)) this.#handOver(cluster, owned);
     }
     for (const cluster of clustersWithRuns) await this.#owned.get(cluster)?.runner.wake();
+    await this.#readHistories();
+  }
+
+  async #readHistories(): Promise<void> {
+    const { clock, clusters } = this.#parts;
+    if (clusters.size < 2 || this.#owned.size === clusters.size) return;
+    if (!hasElapsed(READ_HISTORIES_EVERY_MS, this.#twinsReadAt, clock.now())) return;
+    this.#twinsReadAt = clock.now();
+    await this.#forTwins.refresh(this.#membership);
   }
 
   async #claim(cluster: string, hungOwnerId?: number): Promise<void> {

@@ -1,14 +1,17 @@
 import type { Outcome } from '../core/alerts/outcome.ts';
 import { readStoredReport } from '../core/alerts/stored-news.ts';
 import type { BackupServerFacts } from '../core/backups/backup-server-report.ts';
+import { cachePerObject } from '../core/basics/cache-per-object.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Clock } from '../core/clock.ts';
 import type { GuestTraffic } from '../core/cluster/guest-traffic.ts';
 import type { LastSeenCluster, LastSeenGuest } from '../core/cluster/last-seen.ts';
 import type { BotMembership } from '../core/store/spread.ts';
+import type { ClusterHistory, GuestHistory } from '../core/twins/history.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
 import { type MonitoringFacts, monitoringFactsFrom } from '../incidents/monitoring-facts.ts';
 import type { GuestRoutingFacts } from '../incidents/routes.ts';
+import { clusterHistoryIn } from '../monitoring/last-seen.ts';
 import type { Poller } from '../monitoring/polling/poller.ts';
 
 /**
@@ -32,6 +35,8 @@ interface Pulse {
   readonly lastSeen?: Omit<LastSeenCluster, 'guests'>;
   readonly exceptions?: ReturnType<MonitoringFacts['exceptions']>;
   readonly isSilent?: boolean;
+  /** Its `guests` are only those that are gone. */
+  readonly history?: ClusterHistory;
   readonly traffic?: readonly GuestTraffic[];
   readonly backupServers?: BackupServerFacts;
   /** The good outcomes of guests are many and seldom change, so they are with the guests instead. */
@@ -45,6 +50,7 @@ interface Guest extends GuestRoutingFacts {
   readonly lastGood?: number;
   readonly agentQuestion?: ReturnType<MonitoringFacts['agentQuestion']>;
   readonly template?: true;
+  readonly history?: GuestHistory;
   readonly good?: readonly Pick<Outcome, 'question' | 'subject' | 'promisedAge' | 'isFromLog'>[];
   /** The rest of what commands show of it while its cluster is silent. */
   readonly state?: Pick<LastSeenGuest, 'type' | 'node' | 'status' | 'hastate'>;
@@ -60,6 +66,8 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
   const states = new Map(
     seen?.guests.map(({ vmid, type, node, status, hastate }) => [vmid, { type, node, status, hastate }]),
   );
+  const history = clusterHistoryIn(memory);
+  const unlisted = Object.entries(history?.guests ?? {}).filter(([vmid]) => !(vmid in memory.world.guests));
   const outcomes = facts.outcomes(cluster);
   const byGuest = Map.groupBy(outcomes?.all ?? [], ({ state, guest, survival = {} }) =>
     state === 'good' && !Object.values(survival).some(Boolean) ? guest?.vmid : undefined,
@@ -81,6 +89,7 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
         .get(vmid)
         ?.map(({ question, subject, promisedAge, isFromLog }) => ({ question, subject, promisedAge, isFromLog })),
       state: states.get(vmid),
+      history: history?.guests[vmid],
     };
   });
   const pulse: Pulse = {
@@ -98,6 +107,7 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
     lastSeen: seen && withoutGuests(seen),
     exceptions: facts.exceptions(cluster),
     isSilent: facts.isSilent(cluster),
+    history: history && { ...history, guests: Object.fromEntries(unlisted) },
     backupServers: poller.backupServers(cluster),
     traffic: heaviest(poller.traffic(cluster)),
     outcomes: outcomes && { ...outcomes, all: byGuest.get(undefined) ?? [] },
@@ -176,12 +186,22 @@ export class ClusterSummaries {
     });
   }
 
+  historyOf(cluster: string): ClusterHistory | undefined {
+    const summary = this.#byCluster.get(cluster);
+    return summary && historyInSummary(summary);
+  }
+
   /** Whether the cluster's owner hangs, or it has none. */
   isStalled(cluster: string): boolean {
     const last = this.#byCluster.get(cluster)?.checkedAt ?? this.#firstRefreshAt;
     return last !== undefined && this.#clock.now() - last > STALLED_AFTER_MS;
   }
 }
+
+const historyInSummary = cachePerObject(({ pulse, guests }: ClusterSummary): ClusterHistory | undefined => {
+  const listed = [...guests.values()].flatMap(({ vmid, history }) => (history ? [[vmid, history] as const] : []));
+  return pulse.history && { ...pulse.history, guests: { ...pulse.history.guests, ...Object.fromEntries(listed) } };
+});
 
 function lastSeenOf(summary: ClusterSummary | undefined): LastSeenCluster | undefined {
   if (!summary?.pulse.lastSeen) return undefined;

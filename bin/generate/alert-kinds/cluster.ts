@@ -169,6 +169,14 @@ export const GUESTS = {
     ['Both run, and may have the same address.', 'error', 'One has stopped or is disconnected.'],
   ],
   'guest-runs-twice': [['A guest runs on two nodes.', 'critical', 'The second copy has stopped.']],
+  'guest-twin-runs': [
+    [
+      'A guest runs connected in two clusters, with the same number and MAC address.',
+      'critical',
+      'One copy has stopped or is disconnected, or the pair is accepted.',
+    ],
+    ['Both ran before the bot looked for twins there. This mentions nobody.', 'warning', 'The same.'],
+  ],
   'guest-service-failed': [
     ['A unit in `systems.services` is down or missing for 2 min (SSH).', ['warning', 'error'], 'The unit runs.'],
     ['It restarts three times in 15 min.', 'error', 'It runs for 15 min.'],

@@ -43,7 +43,9 @@ export async function coverAlert(alertId: string, wanted: SilenceOptions, contex
       });
     const allNodes = (await monitored.lastSeen(alert.cluster))?.nodes.map(({ name }) => name) ?? [];
     if (alert.state !== 'open' && whyNoHabit(alert)) continue;
-    const scopes = scopesOf(alert, wanted.regular ? 'regular' : 'once', allNodes);
+    // Twins that are meant to run stay so when one of them restarts.
+    const isLasting = wanted.regular || alert.kind === 'guest-twin-runs';
+    const scopes = scopesOf(alert, isLasting ? 'regular' : 'once', allNodes);
     found.push(...scopes.map((scope) => ({ cluster: alert.cluster, scope })));
     const states = scopes.flatMap(({ accepted = [] }) => accepted);
     delays.push(...states.flatMap((state) => describeHiddenCrash(state, alert, context.clock.now()) ?? []));

@@ -19,7 +19,8 @@ export const withoutOtherClusters = (backups: readonly Backup[]): readonly Backu
 
 /** Where the notes leave open whose a backup is, the network card in it may show that it is of this cluster's guest. */
 export async function confirmOwner(backup: Backup, node: string, reader: ClusterReader): Promise<Backup> {
-  if (backup.owner !== 'unknown') return backup;
+  // Twins have the same network card.
+  if (backup.owner !== 'unknown' || backup.twin?.maker === 'unknown') return backup;
   const guest = (await reader.guests()).find(({ vmid }) => vmid === backup.vmid);
   if (!guest) return backup;
   const read = await attempt(() => Promise.all([reader.backupGuest(node, backup.volid), reader.guestDetail(guest)]));

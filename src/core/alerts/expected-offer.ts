@@ -21,9 +21,8 @@ export function expectedOffers(alert: Incident, label = expectedLabelOf(alert)):
   if (isKind(kind, 'test', 'schedule-blocked') || hasTrait(kind, 'unsilenceable')) return [];
   if (heldFor === 'silenced' || (state !== 'open' && whyNoHabit(alert))) return [];
   const isClosing = state === 'open' && isAboutPastEvent(alert);
-  return [
-    { label, command: 'alert silence', options: { id, reason: '', ...(!isClosing && { for: '', regular: '' }) } },
-  ];
+  const asked: CommandOffer['options'] = kind === 'guest-twin-runs' ? { for: '' } : { for: '', regular: '' };
+  return [{ label, command: 'alert silence', options: { id, reason: '', ...(!isClosing && asked) } }];
 }
 
 /** Says why an alert that has ended cannot be declared regular. The words continue “It has ended, and”. */

@@ -1,6 +1,7 @@
 import { DAY, MINUTE } from '../basics/time-units.ts';
 import type { GuestDetail, GuestType } from '../cluster/guests.ts';
 import { hasSameUid } from '../pve/guest-identity.ts';
+import { markTwinBackup, type TwinMark, type TwinOnStorage } from '../twins/backup-maker.ts';
 
 /**
  * Clusters that share a backup storage may each have a guest with the same vmid, and Proxmox files their backups
@@ -96,6 +97,39 @@ export function judgeBackupOwners<B extends NotedBackup>(
     if (rivals.length === 0) return strays.has(backup) ? { ...backup, owner: 'unknown' } : backup;
     const owner = judgeAmongTwins(backup.notes, ours, rivals);
     return owner ? { ...backup, owner } : backup;
+  });
+}
+
+type Owned = { readonly owner?: OtherOwner | undefined; readonly twin?: TwinMark | undefined };
+
+/**
+ * Corrects the owners of one vmid's backups where it has twins, whose notes are alike. `foreign` are all guests that
+ * other clusters have under that vmid.
+ */
+export function withTwinOwners<B extends NotedBackup & Owned>(
+  backups: readonly B[],
+  { vmid, cluster }: { readonly vmid: number; readonly cluster: string },
+  twins: readonly TwinOnStorage[] = [],
+  foreign: readonly ForeignGuest[] = [],
+): readonly (B & Owned)[] {
+  const type = twins[0]?.guest.type;
+  if (!type) return backups;
+  const own = twins.find((twin) => twin.cluster === cluster)?.guest;
+  const strangers = foreign.filter((one) => one.type === type && !twins.some((twin) => twin.cluster === one.cluster));
+  const mayBeOfStranger = ({ notes }: B) =>
+    strangers.some(
+      ({ name }) => notesMention(notes, name) || !twins.some(({ guest }) => notesMention(notes, guest.name)),
+    );
+  return backups.map((backup) => {
+    if (guestTypeOfBackup(backup.volid) !== type || mayBeOfStranger(backup)) return backup;
+    const namesCluster = (name: string) => notesMention(backup.notes, name);
+    const twin = markTwinBackup({ vmid, at: backup.at, namesCluster }, twins, cluster);
+    if (!twin) return backup;
+    if (!own || own.goneAt !== undefined || twin.maker === 'unknown') return { ...backup, twin };
+    if (twin.maker === 'here') return { ...backup, owner: undefined, twin };
+    // What the twin had backed up before this guest was restored from it may count as this guest's own past.
+    const isOwnPast = twin.data === 'current' && backup.at <= Math.max(own.absentUntil, own.restoredAt ?? 0);
+    return { ...backup, owner: isOwnPast ? backup.owner : 'another-cluster', twin };
   });
 }
 

@@ -1,5 +1,6 @@
 import type { GuestSetup } from '../cluster/guests.ts';
 import type { BackupRetention } from '../pve/retention.ts';
+import type { TwinMark } from '../twins/backup-maker.ts';
 import type { ArchiveGap } from './archive-source.ts';
 import type { OtherOwner } from './backup-owner.ts';
 
@@ -37,6 +38,8 @@ export interface Backup {
   readonly notes?: string;
   /** It is set where the backup is, or may be, of another cluster's guest with the same vmid. */
   readonly owner?: OtherOwner | undefined;
+  /** It is set where the guest has or had a twin in another cluster. */
+  readonly twin?: TwinMark | undefined;
 }
 
 /** Whether a backup could be read in full, as by a test or a restore. */

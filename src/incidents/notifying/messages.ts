@@ -16,6 +16,7 @@ import type { KeepOffOrders } from '../keep-off-orders.ts';
 import { hasSeverityAtLeast } from '../kinds.ts';
 import { findMessageHold, type MessageFacts } from '../muting/stages.ts';
 import { findOpenOutage, maySeemToEnd } from '../open-outages.ts';
+import { withOtherClusterNamed } from '../other-cluster.ts';
 import type { IncidentMessagesParts } from '../parts.ts';
 import { routeQuietUntil } from '../quiet-hours.ts';
 import { readRequestsAtWork } from '../requests-at-work.ts';
@@ -151,7 +152,8 @@ export class IncidentMessages {
   }
 
   visibleAt(incident: Incident, place: ChatPlace): Incident {
-    return alertToPost(incident, sightAt(this.#parts, incident.cluster, place));
+    const named = withOtherClusterNamed(incident, this.#parts.config, place);
+    return alertToPost(named, sightAt(this.#parts, incident.cluster, place));
   }
 
   async #viewAt(incident: Incident, route: AlertRoute, scene: AlertCardContext): Promise<CardView> {

@@ -1,10 +1,5 @@
 import type { Observation } from '../../core/alerts/news.ts';
-import {
-  judgeBackupOwners,
-  type OtherOwner,
-  possibleTwins,
-  type SharedVmids,
-} from '../../core/backups/backup-owner.ts';
+import { judgeBackupOwners, possibleTwins, type SharedVmids, withTwinOwners } from '../../core/backups/backup-owner.ts';
 import type { Backup } from '../../core/backups/backups.ts';
 import type { ClusterConnection, ClusterReader } from '../../core/cluster/cluster.ts';
 import { inSlices } from '../../core/waiting/slices.ts';
@@ -29,27 +24,37 @@ export function withBackupOwners(parts: NeighbourParts): readonly ClusterConnect
 async function withSignsOfOwners(answer: Observation, cluster: string, neighbours: BackupNeighbours) {
   const [, storage] = BACKUP_LIST_PATH.exec(answer.endpoint) ?? [];
   if (!storage || answer.status !== 200) return answer;
-  const [{ guests: foreignGuests, hasGap }, hasNamelessNotes] = await Promise.all([
+  const [{ guests: foreignGuests, hasGap }, hasNamelessNotes, twins] = await Promise.all([
     neighbours.guestsOn(cluster, decodeURIComponent(storage)),
     neighbours.hasNamelessNotes(cluster, decodeURIComponent(storage)),
+    neighbours.twinsOn(cluster, decodeURIComponent(storage), vmidsInList(answer.data)),
   ]);
   return {
     ...answer,
     ...(foreignGuests.length > 0 && { foreignGuests }),
+    ...(Object.keys(twins).length > 0 && { twins }),
     ...(hasGap && { hasUnseenNeighbour: true }),
     ...(hasNamelessNotes && { hasNamelessNotes }),
   };
 }
 
+const vmidsInList = (data: unknown): number[] => (Array.isArray(data) ? data.map((row) => Number(row?.vmid)) : []);
+
+type Ownership = Pick<Backup, 'owner' | 'twin'>;
 type Listed = Pick<Backup, 'volid' | 'at' | 'notes'> & { readonly vmid?: number | undefined };
 
 function judgingReader(reader: ClusterReader, neighbours: BackupNeighbours): ClusterReader {
-  /** Returns the owners by volume id, for the backups of one storage that are not known to be ours. */
-  async function findOwners(storage: string, backups: readonly Listed[]): Promise<ReadonlyMap<string, OtherOwner>> {
+  /** Returns the owners by volume id, for the backups of one storage that are not known to be ours, or are of twins. */
+  async function findOwners(storage: string, backups: readonly Listed[]): Promise<ReadonlyMap<string, Ownership>> {
     if (backups.length === 0) return new Map();
-    const [guests, foreign] = await Promise.all([
+    const [guests, foreign, knownTwins] = await Promise.all([
       readGuestsAndTemplates(reader),
       neighbours.guestsOn(reader.name, storage),
+      neighbours.twinsOn(
+        reader.name,
+        storage,
+        backups.flatMap(({ vmid }) => vmid ?? []),
+      ),
     ]);
     const twins = Map.groupBy(foreign.guests, ({ vmid }) => vmid);
     const judge = (hasNamelessNotes: boolean) => {
@@ -61,13 +66,18 @@ function judgingReader(reader: ClusterReader, neighbours: BackupNeighbours): Clu
       };
       return inSlices([...Map.groupBy(backups, ({ vmid = 0 }) => vmid)], (slice) =>
         slice
-          .flatMap(([vmid, group]) => judgeBackupOwners(group, ours.get(vmid), twinsOf(vmid)))
-          .flatMap(({ volid, owner }) => (owner ? [[volid, owner] as const] : [])),
+          .flatMap(([vmid, group]) => {
+            const byNotes = judgeBackupOwners(group, ours.get(vmid), twinsOf(vmid));
+            return withTwinOwners(byNotes, { vmid, cluster: reader.name }, knownTwins[vmid], twinsOf(vmid));
+          })
+          .flatMap(({ volid, owner, twin }) =>
+            owner || twin ? [[volid, { owner, ...(twin && { twin }) }] as const] : [],
+          ),
       );
     };
     const judged = await judge(false);
     // The jobs may cost a call, so they are looked at only where there is a doubt.
-    const hasDoubt = judged.some(([, owner]) => owner === 'unknown');
+    const hasDoubt = judged.some(([, { owner }]) => owner === 'unknown');
     return new Map(hasDoubt && (await neighbours.hasNamelessNotes(reader.name, storage)) ? await judge(true) : judged);
   }
 
@@ -83,6 +93,7 @@ function judgingReader(reader: ClusterReader, neighbours: BackupNeighbours): Clu
   const { knownBackups } = reader;
   let sharedVmids: Promise<SharedVmids> | undefined;
   reader.sharedVmids = () => (sharedVmids ??= neighbours.sharedVmids(reader.name));
+  if (neighbours.hasSeveralClusters) reader.twinsOf = neighbours.twinFinder(reader.name);
   reader.backups = async (guest) => {
     const { found, unread } = await backups(guest);
     return { found: await withOwners(found), unread };
@@ -104,7 +115,7 @@ function judgingReader(reader: ClusterReader, neighbours: BackupNeighbours): Clu
   return reader;
 }
 
-function addOwners<B extends Listed>(list: readonly B[], owners: ReadonlyMap<string, OtherOwner>): readonly B[] {
+function addOwners<B extends Listed>(list: readonly B[], owners: ReadonlyMap<string, Ownership>): readonly B[] {
   if (owners.size === 0) return list;
-  return list.map((item) => (owners.has(item.volid) ? { ...item, owner: owners.get(item.volid) } : item));
+  return list.map((item) => (owners.has(item.volid) ? { ...item, ...owners.get(item.volid) } : item));
 }

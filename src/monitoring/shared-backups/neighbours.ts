@@ -4,17 +4,25 @@ import { pbsOriginOf } from '../../core/backups/pbs.ts';
 import { MINUTE, toMs } from '../../core/basics/time-units.ts';
 import type { Clock } from '../../core/clock.ts';
 import type { ClusterConnection, ClusterReader, Guest } from '../../core/cluster/cluster.ts';
-import type { ClusterMemories } from '../../core/cluster/last-seen.ts';
+import type { ClusterMemories, LastSeenGuest } from '../../core/cluster/last-seen.ts';
 import { unlessFailed } from '../../core/failure.ts';
 import type { Store } from '../../core/store/store.ts';
+import { readAcceptedTwins } from '../../core/twins/accepted.ts';
+import type { TwinOnStorage } from '../../core/twins/backup-maker.ts';
+import { type HistoryOf, mayBeTwins, networkMarksOf } from '../../core/twins/history.ts';
+import type { Twin, TwinQuestion } from '../../core/twins/twin.ts';
 import { outsideDeadline } from '../../core/waiting/bystanders.ts';
 import { BYSTANDER_PATIENCE_MS } from '../../core/waiting/deadline.ts';
 import { within } from '../../core/waiting/within.ts';
+import { isKnownStranger, judgeNamesake, type Namesake } from './find-twins.ts';
 
 export interface NeighbourParts {
   readonly clusters: readonly ClusterConnection[];
-  readonly store: Pick<Store, 'reserved'>;
+  readonly store: Pick<Store, 'reserved' | 'keptRecords'>;
   readonly clock: Pick<Clock, 'now'>;
+  readonly historyOf: HistoryOf;
+  /** After a restart, a command may come before the first poll. */
+  readonly loadMemories: () => Promise<unknown>;
   /** What monitoring remembers. Each answer is undefined until it has seen that. */
   readonly seen: () => ClusterMemories & {
     readonly remoteStorages: (cluster: string) => readonly RemoteStorage[] | undefined;
@@ -62,6 +70,75 @@ export class BackupNeighbours {
       }),
     );
     return { guests: lists.flatMap((list) => list ?? []), hasGap: hasGap || lists.includes(undefined) };
+  }
+
+  get hasSeveralClusters(): boolean {
+    return this.#parts.clusters.length > 1;
+  }
+
+  /** By vmid, the twins of this cluster's guest, with that guest. Under a number that it never had, those of the others. */
+  async twinsOn(cluster: string, storage: string, vmids: readonly number[]) {
+    const found: Record<number, readonly TwinOnStorage[]> = {};
+    if (!this.hasSeveralClusters) return found;
+    await this.#parts.loadMemories();
+    const { sharings } = await this.#findSharings(cluster, storage);
+    if (sharings.length === 0) return found;
+    const ids = new Map([[cluster, storage], ...sharings.map((one) => [one.cluster, one.theirId] as const)]);
+    const clusters = this.#parts.clusters.flatMap(({ name }) => {
+      const history = this.#parts.historyOf(name);
+      return history ? { name, history, access: this.#accessTo(name, ids.get(name)) } : [];
+    });
+    for (const vmid of new Set(vmids)) {
+      const namesakes = clusters.flatMap(({ name, history: { guests, backupWindows, windowsSince }, access }) => {
+        const guest = guests[vmid];
+        return guest ? { cluster: name, guest, backupWindows, windowsSince, access } : [];
+      });
+      const first = namesakes.find((one) => one.cluster === cluster) ?? namesakes.find((one) => one.access !== 'none');
+      const twins = namesakes.filter((one) => first && (one === first || mayBeTwins(first.guest, one.guest)));
+      if (twins.length > 1) found[vmid] = twins;
+    }
+    return found;
+  }
+
+  #accessTo(cluster: string, storage: string | undefined): TwinOnStorage['access'] {
+    if (storage === undefined) return 'none';
+    const jobs = this.#parts.seen().backupJobs(cluster);
+    return jobs?.every((job) => job.storage !== storage) ? 'reads' : 'writes';
+  }
+
+  /** It serves one request. Only a cluster that was last seen with the guest's number is asked, and each for one list. */
+  twinFinder(cluster: string): (guest: TwinQuestion) => Promise<readonly Twin[]> {
+    const { clock, historyOf, store } = this.#parts;
+    const kept = { entries: (shelf: string) => store.keptRecords(shelf) };
+    const readOthers = async () => {
+      await this.#parts.loadMemories();
+      const others = this.#parts.clusters.filter(({ name }) => name !== cluster);
+      const read = others.map(async (connection) => {
+        const guests: readonly LastSeenGuest[] = (await this.#knownGuests(connection.name)) ?? [];
+        return {
+          name: connection.name,
+          reader: connection.reader(),
+          guests: new Map(guests.map((one) => [one.vmid, one])),
+        };
+      });
+      return Promise.all(read);
+    };
+    let others: ReturnType<typeof readOthers> | undefined;
+    return async (guest) => {
+      const { vmid, type } = guest;
+      others ??= readOthers();
+      const found = (await others).map(async ({ name, reader, guests }) => {
+        const [lastSeen, history] = [guests.get(vmid), historyOf(name)?.guests[vmid]];
+        if (lastSeen?.type !== type || isKnownStranger(guest, history)) return [];
+        const now = await this.#ask(name, () => readNamesake(reader, guest));
+        if (now === 'gone') return [];
+        const sharesBackups = (await this.#findSharings(cluster)).sharings.some((one) => one.cluster === name);
+        const isAccepted = (await readAcceptedTwins(kept, [cluster, name], clock.now())).has(vmid);
+        const namesake = { cluster: name, lastSeen, history, now, sharesBackups, isAccepted };
+        return judgeNamesake(guest, historyOf(cluster)?.guests[vmid], namesake) ?? [];
+      });
+      return (await Promise.all(found)).flat();
+    };
   }
 
   /** Whether a job of the cluster itself writes notes without the guest's name to this storage. */
@@ -154,6 +231,14 @@ type Read<T> = (reader: ClusterReader) => Promise<T>;
 interface KeptAnswer<T> {
   readonly at: number;
   readonly answer: Promise<T | undefined>;
+}
+
+async function readNamesake(reader: ClusterReader, { vmid, type }: TwinQuestion): Promise<Namesake['now'] | 'gone'> {
+  const listed = (await reader.guests()).find((guest) => guest.vmid === vmid && guest.type === type);
+  if (!listed) return 'gone';
+  if (listed.status === 'unknown') return undefined;
+  const detail = await reader.guestDetail(listed);
+  return { node: detail.node, status: detail.status, network: networkMarksOf(detail) };
 }
 
 const vmidOf = ({ vmid }: Guest): number => vmid;

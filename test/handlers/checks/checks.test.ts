@@ -270,6 +270,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   terraform: `${MOVES} recover replace destroy rollback ${SIZES} onboot no-onboot tags address pool ${ARRIVING_DISKS}
     resize-disk ha-add ha-add-stopped ha-start ha-disable ha-ignore ha-remove`,
   'token-rights': EVERY,
+  'twin-runs': `start reboot recover create ${RESTORES} rollback onboot address ha-add ha-start`,
   'unplanned-guests': 'node-reboot node-shutdown node-empty maintenance-off',
   'used-number': NEW_GUESTS,
   'vm-layout': SIZES,

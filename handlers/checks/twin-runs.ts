@@ -1,0 +1,46 @@
+import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import type { Guest } from '../../src/core/cluster/cluster.ts';
+import { capitalize } from '../../src/core/text/format.ts';
+import { networkMarksOf } from '../../src/core/twins/history.ts';
+import { type Twin, wouldRunTwice } from '../../src/core/twins/twin.ts';
+import { mapWithLimit } from '../../src/core/waiting/slices.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { readStartingGuest } from './network/starting-guest.ts';
+import { START_ACTION, sameAddressCheck } from './same-address.ts';
+
+/**
+ * Nothing in Proxmox keeps a guest from running in two clusters. A plan is shown to more people than its asker, so it
+ * does not name the other cluster.
+ */
+export const twinRunsCheck = defineCheck({
+  name: 'twin-runs',
+  kinds: ['start', 'stop', 'ha', 'configure', 'create', 'replace', 'rollback', 'recover'],
+  concerns: (change) => sameAddressCheck.concerns?.(change) ?? true,
+  async inspect(changes, context) {
+    const { twinsOf } = context.everything;
+    if (!twinsOf) return {};
+    const found = await mapWithLimit([...Map.groupBy(changes, ({ vmid }) => vmid).values()], async (ofGuest) => {
+      // The check of addresses says so where the settings cannot be read.
+      const starting = answerOf(await attempt(() => readStartingGuest(ofGuest, context)));
+      if (!starting) return [];
+      const twins = (await twinsOf({ ...starting.guest, network: networkMarksOf(starting) })).filter(wouldRunTwice);
+      return twins.length > 0 ? [{ guest: starting.guest, twins }] : [];
+    });
+    const dangers = found.flat();
+    return {
+      risks: dangers.map(({ guest, twins }) => ({
+        code: 'same-address',
+        says: describeRunningTwice(guest, twins, context),
+        vmid: guest.vmid,
+      })),
+      actions: dangers.map(({ guest }) => ({ action: START_ACTION[guest.type], risk: 'disruptive', guest })),
+    };
+  },
+});
+
+function describeRunningTwice(guest: Guest, twins: readonly Twin[], { label }: CheckContext): string {
+  const where = twins.some(({ state }) => state === 'runs')
+    ? 'it runs in another cluster'
+    : 'it ran in another cluster when that last answered, and may run there now or at its next boot';
+  return `${capitalize(label(guest))} would run TWICE: ${where}. The copies take each other’s traffic, and their data diverges.`;
+}

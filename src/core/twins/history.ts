@@ -1,0 +1,90 @@
+import type { GuestSetup, GuestType } from '../cluster/guests.ts';
+import { connectedCards } from '../network/network-cards.ts';
+
+/**
+ * Guests of two clusters with the same number, type and MAC address are twins: copies of one guest, as after a restore on
+ * a spare. This is what monitoring keeps of each cluster to tell them apart. Times are epoch seconds.
+ */
+
+export interface GuestRun {
+  /** When the guest started, by its uptime. */
+  readonly from: number;
+  /** When monitoring first saw this run. */
+  readonly seenAt: number;
+  /** When it was last seen running. A run that lasts has none. */
+  until?: number;
+  /** The guest was out of sight, and has turned out to be still running. */
+  readonly wasUnseen?: true;
+  /** It is the first run since the guest was created or restored. */
+  readonly isFirst?: true;
+}
+
+export interface NetworkMarks {
+  /** In lower case. */
+  readonly macs: readonly string[];
+  /** Those of the cards that are plugged in. */
+  readonly connectedMacs: readonly string[];
+}
+
+export interface GuestHistory {
+  readonly type: GuestType;
+  name: string;
+  node: string;
+  /** The cluster did not have it before this time. It is 0 for a guest that is older than its history. */
+  readonly absentUntil: number;
+  restoredAt?: number;
+  goneAt?: number;
+  /** Oldest first. */
+  runs: GuestRun[];
+  /** The runs before this time were dropped. */
+  runsSince?: number;
+  /** It ran when its node or cluster last answered. */
+  isUnseen?: true;
+  /** It is undefined until its config has been read. */
+  network?: NetworkMarks & { readonly readAt: number };
+}
+
+/** A backup task of the cluster. Without `vmid` it was for several guests. */
+export interface BackupWindow {
+  readonly from: number;
+  readonly until?: number | undefined;
+  readonly vmid?: number | undefined;
+}
+
+export interface ClusterHistory {
+  /** When the bot first looked for twins in this cluster. */
+  readonly since: number;
+  /** When its guests were last listed. */
+  readonly listedAt: number;
+  /** It changes whenever a guest comes or goes, or gets other MAC addresses. */
+  readonly edition: number;
+  readonly guests: Readonly<Record<number, Readonly<GuestHistory>>>;
+  readonly backupWindows: readonly BackupWindow[];
+  /** The windows before this time are not all known. */
+  readonly windowsSince: number;
+  /** By the other cluster, the twins that this one has an alert about. */
+  readonly reported: Readonly<Record<string, readonly number[]>>;
+}
+
+/** It is undefined for a cluster that monitoring has not seen, and on a site with one cluster. */
+export type HistoryOf = (cluster: string) => ClusterHistory | undefined;
+
+export const currentRun = ({ runs }: Readonly<GuestHistory>): GuestRun | undefined =>
+  runs.at(-1)?.until === undefined ? runs.at(-1) : undefined;
+
+export function networkMarksOf(setup: Pick<GuestSetup, 'networks'>): NetworkMarks {
+  const macsOf = (cards: GuestSetup['networks']) => cards.flatMap(({ mac }) => mac?.toLowerCase() ?? []);
+  return { macs: macsOf(setup.networks), connectedMacs: macsOf(connectedCards(setup)) };
+}
+
+export const haveCommonMac = (one: readonly string[], other: readonly string[]): boolean =>
+  one.some((mac) => other.includes(mac));
+
+type Identity = Pick<GuestHistory, 'type' | 'name'> & { readonly network?: Pick<NetworkMarks, 'macs'> | undefined };
+
+/** For two guests with one number. A dead host cannot be asked for a MAC address, so the name then stands in. */
+export function mayBeTwins(one: Identity, other: Identity): boolean {
+  if (one.type !== other.type) return false;
+  if (one.network && other.network) return haveCommonMac(one.network.macs, other.network.macs);
+  return one.name.toLowerCase() === other.name.toLowerCase();
+}

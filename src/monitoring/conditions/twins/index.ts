@@ -1,0 +1,110 @@
+import { worded } from '../../../core/alerts/advice.ts';
+import { type DetectorWorld, endsAs, type Observation } from '../../../core/alerts/news.ts';
+import { cardText } from '../../../core/text/card-text.ts';
+import { type ClusterHistory, networkMarksOf } from '../../../core/twins/history.ts';
+import { defineCondition } from '../../detection/condition.ts';
+import { GUEST_CONFIG_PATH, readGuestConfig } from '../../detection/guest-configs.ts';
+import { guestList } from '../../detection/guest-names.ts';
+import { guestRows } from '../../detection/resources.ts';
+import { readStartedTasks } from '../../detection/task-rows.ts';
+import type { Assessment, OpenTroubles } from '../../detection/tracking.ts';
+import { type RunningPair, type ToldPairs, troubleOfPairs } from './news.ts';
+import { beginHistory, loseSightOf, type RecordedHistory, recordGuests, recordNetwork, recordTasks } from './record.ts';
+
+/** Keeps the history of this cluster's guests, and reports those that `polling/twins-poller.ts` finds running elsewhere too. */
+
+export const TWINS_ENDPOINT = '/bascule/twins';
+
+/** What the other clusters show. `begin` has the time of the last list of guests, and `end` says that none is left. */
+export type TwinsAnswer =
+  | { readonly step: 'begin'; readonly listedAt: number }
+  | { readonly step: 'end' }
+  | {
+      readonly step: 'compare';
+      readonly pairs: readonly RunningPair[];
+      /** By the other cluster, the twins that both run, and were accepted. */
+      readonly accepted: Readonly<Record<string, readonly number[]>>;
+      /** Nothing is known of these clusters just now. */
+      readonly unknown: readonly string[];
+      /** These have left the config, or are no longer monitored. */
+      readonly removed: readonly string[];
+    };
+
+interface Memory {
+  /** A site with one cluster has none. */
+  history?: RecordedHistory;
+}
+
+export const twinsDetector = defineCondition<Memory, ToldPairs>({
+  name: 'twins',
+  kinds: { bad: 'guest-twin-runs', ok: 'guest-twin-runs' },
+  postsAgainOn: ['vmids', 'verdicts'],
+  hasNoDuration: true,
+  initialMemory: {},
+  readsEndpoint: (endpoint) =>
+    [TWINS_ENDPOINT, '/cluster/resources', '/cluster/tasks'].includes(endpoint) || GUEST_CONFIG_PATH.test(endpoint),
+  readAnswer(memory, answer, { world, open }) {
+    if (answer.endpoint === TWINS_ENDPOINT) return assess(memory, answer, world, open);
+    if (memory.history && answer.status === 200) record(memory.history, answer, world);
+    return undefined;
+  },
+  passTime({ history }, { world }) {
+    if (!history || !world.isSilent) return undefined;
+    for (const guest of Object.values(history.guests)) loseSightOf(guest, history.listedAt);
+    return undefined;
+  },
+});
+
+export function clusterHistoryOf({ history, open }: Memory & { open: OpenTroubles<ToldPairs> }) {
+  const reported: Record<string, readonly number[]> = {};
+  for (const { told } of Object.values(open))
+    if (told) reported[told.otherCluster] = [...(reported[told.otherCluster] ?? []), ...told.vmids];
+  return history && ({ ...history, reported } satisfies ClusterHistory);
+}
+
+function record(history: RecordedHistory, answer: Observation, world: DetectorWorld): void {
+  const { endpoint, data, at } = answer;
+  if (!Array.isArray(data)) {
+    const { vmid, setup } = readGuestConfig(answer);
+    if (setup) recordNetwork(history, vmid, networkMarksOf(setup), at);
+  } else if (endpoint === '/cluster/tasks') {
+    recordTasks(history, readStartedTasks(data));
+  } else if (data.length > 0) {
+    recordGuests(history, guestRows(data), at, world);
+  }
+}
+
+function assess(
+  memory: Memory,
+  { at, data }: Observation,
+  world: DetectorWorld,
+  open: Readonly<OpenTroubles<ToldPairs>>,
+): Assessment<ToldPairs> | undefined {
+  const answer = data as TwinsAnswer;
+  if (answer.step === 'begin') {
+    memory.history = beginHistory(at, answer.listedAt, world);
+    return undefined;
+  }
+  if (answer.step === 'end') delete memory.history;
+  const compared = answer.step === 'compare' ? answer : undefined;
+  const groups = Map.groupBy(compared?.pairs ?? [], (pair) => `${pair.otherCluster} ${pair.wasFoundRunning}`);
+  return {
+    troubles: [...groups.values()].map(([first, ...more]) => troubleOfPairs([first!, ...more], world.cluster)),
+    isUnknown: (key) => compared?.unknown.includes(open[key]?.told?.otherCluster ?? '') ?? false,
+    endOf({ otherCluster, vmids }) {
+      const guests = vmids.map((vmid) => ({ vmid, name: world.guests[vmid]?.name }));
+      const why = whyUnproven(compared, otherCluster, vmids);
+      const title = cardText`two running copies of ${guestList(guests, 3)}`;
+      return { ...endsAs(why === undefined), guests, ...worded(title, why ? [why] : []) };
+    },
+  };
+}
+
+type Compared = Extract<TwinsAnswer, { step: 'compare' }>;
+
+function whyUnproven(compared: Compared | undefined, other: string, vmids: readonly number[]): string | undefined {
+  if (!compared || compared.removed.includes(other)) return 'The other cluster is no longer monitored.';
+  if (vmids.some((vmid) => compared.accepted[other]?.includes(vmid))) return 'Both copies are meant to run.';
+  const goesOn = compared.pairs.some((pair) => pair.otherCluster === other && vmids.includes(pair.guest.vmid));
+  return goesOn ? 'One copy was started again, which has an alert of its own.' : undefined;
+}

@@ -1,0 +1,55 @@
+import type { Guest } from '../../core/cluster/guests.ts';
+import type { LastSeenGuest } from '../../core/cluster/last-seen.ts';
+import {
+  currentRun,
+  type GuestHistory,
+  haveCommonMac,
+  mayBeTwins,
+  type NetworkMarks,
+} from '../../core/twins/history.ts';
+import { findStaleTwin } from '../../core/twins/stale.ts';
+import type { Twin, TwinQuestion } from '../../core/twins/twin.ts';
+
+/** Decides for a plan whether the guest that another cluster has under the same number is a twin, and whether it runs. */
+
+export interface Namesake {
+  readonly cluster: string;
+  readonly lastSeen: Pick<LastSeenGuest, 'type' | 'name' | 'node' | 'status' | 'wasRunning'>;
+  readonly history: Readonly<GuestHistory> | undefined;
+  /** What its node says now. It is undefined if that does not answer. */
+  readonly now: (Pick<Guest, 'node' | 'status'> & { readonly network: NetworkMarks }) | undefined;
+  readonly sharesBackups: boolean;
+  readonly isAccepted: boolean;
+}
+
+/** Monitoring has read a config since this start, so its cluster need not be asked. */
+export function isKnownStranger({ network }: TwinQuestion, history: Readonly<GuestHistory> | undefined): boolean {
+  if (!history?.network || !currentRun(history)) return false;
+  return !haveCommonMac(network.macs, history.network.macs);
+}
+
+export function judgeNamesake(
+  guest: TwinQuestion,
+  own: Readonly<GuestHistory> | undefined,
+  { cluster, lastSeen, history, now, sharesBackups, isAccepted }: Namesake,
+): Twin | undefined {
+  const network = now?.network ?? history?.network;
+  // Without a common backup storage, a name alone is too little.
+  if (!mayBeTwins(guest, { ...lastSeen, network }) || (!network && !sharesBackups)) return undefined;
+  const { connectedMacs } = guest.network;
+  return {
+    cluster,
+    node: (now ?? lastSeen).node,
+    state: now ? stateNow(now) : stateLastSeen(lastSeen, history),
+    isConnected: haveCommonMac(connectedMacs, network?.connectedMacs ?? connectedMacs),
+    stale: own && history && findStaleTwin(own, history),
+    isAccepted,
+  };
+}
+
+const stateNow = ({ status }: Pick<Guest, 'status'>) => (status === 'stopped' ? 'stopped' : 'runs');
+
+function stateLastSeen({ status, wasRunning }: Namesake['lastSeen'], history: Namesake['history']) {
+  const hasRun = history?.isUnseen || (wasRunning ?? status !== 'stopped');
+  return hasRun ? 'ran-when-last-seen' : 'stopped-when-last-seen';
+}
