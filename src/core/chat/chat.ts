@@ -146,6 +146,9 @@ export interface Chat {
   stop(): Promise<void>;
 }
 
+/** What stands in for a chat must name each of its members, the optional ones too, so that it cannot drop one unnoticed. */
+export type ChatWrapper = { [Member in keyof Required<Chat>]: Chat[Member] };
+
 export interface ChatFindings {
   readonly token: DoctorFinding;
   /** The keys are ids. It is empty unless the token was accepted. */

@@ -1,6 +1,10 @@
+import { rmSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { createDiscord } from '../../../adapters/discord/index.ts';
 import { createSlack } from '../../../adapters/slack/index.ts';
+import { readStoreFormat } from '../../../adapters/store/going-back.ts';
+import { migrate, STORE_FORMAT } from '../../../adapters/store/migrations.ts';
+import { openSqlite } from '../../../adapters/store/sqlite.ts';
 import { assertCredentials, connectChats } from '../../../src/chat/connect.ts';
 import type { Chat, ChatListener } from '../../../src/core/chat/chat.ts';
 import { Failed, failure } from '../../../src/core/failure.ts';
@@ -140,4 +144,18 @@ test('before a migration, only tokens that every platform refuses stop the start
   await assertCredentials([onSlack({ botToken: 'xoxb-revoked' }), onDiscord(discord.token)]);
   slack.failNext('auth.test', { kind: 'reset', stored: false });
   await assertCredentials([onSlack()]);
+});
+
+test('a bot whose token is refused leaves the store to the release that wrote it', async () => {
+  const world = await openTestWorld();
+  const { file } = world.config.store as { file: string };
+  const restart = world.restart(async () => {
+    rmSync(file);
+    const earlier = openSqlite(file);
+    await migrate(earlier, 'sqlite', STORE_FORMAT - 1);
+    await earlier.destroy();
+    world.slack.failNext('auth.test', { kind: 'error', error: 'invalid_auth' });
+  });
+  await expect(restart).rejects.toMatchObject({ failure: { reason: 'credentials' } });
+  expect(await readStoreFormat({ file })).toBe(STORE_FORMAT - 1);
 });
