@@ -46,7 +46,11 @@ export const NODES = {
   'quorum-lost': [['The cluster has no quorum.', 'critical', 'It has quorum.']],
   'quorum-restored': { ends: ['quorum-lost'] },
   'cluster-split': [
-    ['Both sides of a cut link have quorum, as with `two_node`.', 'critical', 'They have joined, or one side is off.'],
+    [
+      'Both sides of a cut link have quorum, as with `two_node`. This is critical after 1 min.',
+      ['warning', 'critical'],
+      'They have joined, or one side is off.',
+    ],
   ],
   'cluster-joined': { ends: ['cluster-split'] },
   'qdevice-lost': [

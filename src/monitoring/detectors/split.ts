@@ -1,5 +1,6 @@
 import { worded } from '../../core/alerts/advice.ts';
 import { type DetectedNews, endFields, endsAs, type Observation } from '../../core/alerts/news.ts';
+import { MINUTE } from '../../core/basics/time-units.ts';
 import { adviceToEndSplit, SPLIT_DANGER, SPLIT_KEY } from '../../core/cluster/split.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import type { Detector } from '../detection/detector.ts';
@@ -10,12 +11,14 @@ import { readClusterStatus } from './ha/answers.ts';
 export interface SplitMemory {
   /** The nodes that the polled side misses, although they have quorum. `silentSince` is set once one stops answering. */
   apart: Record<string, { silentSince?: number }>;
-  /** It is set while the alert is open. `nodes` are those of all sides. */
-  open?: { startedAt: number; nodes: string[] };
+  /** It is set while the alert is open. `nodes` are those of all sides. While it `mayPass`, it calls nobody. */
+  open?: { startedAt: number; nodes: string[]; mayPass?: true };
 }
 
 /** A missing node is asked every 20 s, and one lost answer does not end a split. */
 const GONE_AFTER = 30;
+/** A link may drop for seconds, so people are called as late as for a dead node. Changes are refused from the first sight. */
+const CRITICAL_AFTER = MINUTE;
 
 export const splitDetector: Detector<SplitMemory> = {
   name: 'split',
@@ -54,14 +57,15 @@ function seePolledSide(memory: SplitMemory, { data, at }: Observation, cluster: 
   }
   // Which side is polled may change at any time, and is no news.
   const nodes = [...ownSide, ...otherSide].sort();
-  if (String(open?.nodes) === String(nodes)) return [];
-  memory.open = { startedAt: open?.startedAt ?? at, nodes };
+  const mayPass = !open || (open.mayPass === true && Math.abs(at - open.startedAt) < CRITICAL_AFTER);
+  if (String(open?.nodes) === String(nodes) && mayPass === (open?.mayPass ?? false)) return [];
+  memory.open = { startedAt: open?.startedAt ?? at, nodes, ...(mayPass && { mayPass }) };
   const sides = [ownSide.toSorted().join(', '), otherSide.join(', ')].sort();
   const lines = [SPLIT_DANGER, 'Bascule sees only one side. There, it still stops guests and ends SSH access.'];
   return [
     {
       kind: 'cluster-split',
-      severity: 'critical',
+      ...(mayPass ? { severity: 'warning', isQuiet: true } : { severity: 'critical' }),
       incident: SPLIT_KEY,
       phase: open ? 'goes-on' : 'opens',
       at,

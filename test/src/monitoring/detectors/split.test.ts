@@ -35,18 +35,30 @@ function play(polls: readonly Poll[]): string[] {
 }
 
 const SPLIT = 'cluster-split opens';
+const LASTS = 'cluster-split goes-on';
 
 // biome-ignore format: this is a table
 test.each<[string, Poll[], string[]]>([
-  ['is one alert, however long it lasts', ['apart', 'apart', 'apart', 'apart', 'apart', 'apart'], [SPLIT]],
-  ['stays that alert when the other side is polled', ['apart', 'swapped', 'apart', 'swapped'], [SPLIT]],
-  ['is not ended by one lost answer', ['apart', 'silent', 'apart', 'silent', 'apart'], [SPLIT]],
+  ['is one alert, however long it lasts', ['apart', 'apart', 'apart', 'apart', 'apart', 'apart'], [SPLIT, LASTS]],
+  ['stays that alert when the other side is polled', ['apart', 'swapped', 'apart', 'swapped'], [SPLIT, LASTS]],
+  ['is not ended by one lost answer', ['apart', 'silent', 'apart', 'silent', 'apart'], [SPLIT, LASTS]],
   ['is resolved when the sides join', ['apart', 'joined'], [SPLIT, 'cluster-joined resolved']],
   ['gives way to the alert of a node that is switched off', ['apart', 'silent', 'silent', 'silent'], [SPLIT, 'cluster-joined no longer seen', 'node-lost goes-on']],
   ['gives way to the alert of a node that has lost its quorum', ['apart', 'no quorum'], [SPLIT, 'cluster-joined no longer seen', 'node-lost goes-on']],
   ['is not taken for a node that is simply off', ['silent', 'silent'], ['node-lost opens']],
 ])('a split %s', (_name, polls, expected) => {
   expect(play(polls)).toEqual(expected);
+});
+
+// biome-ignore format: this is a table
+test.each<[string, Poll[], string[]]>([
+  ['that ends within a minute calls nobody', ['apart', 'apart', 'apart', 'joined'], ['warning, quiet']],
+  ['is critical after a minute, and is reported as that once', ['apart', 'apart', 'apart', 'apart', 'apart', 'apart'], ['warning, quiet', 'critical']],
+  ['that comes back gets its minute anew', ['apart', 'apart', 'joined', 'apart', 'apart', 'apart'], ['warning, quiet', 'warning, quiet']],
+])('a split %s, and names its nodes from the first sight', (_name, polls, expected) => {
+  const splits = newsOf(polls).filter(({ kind }) => kind === 'cluster-split');
+  expect(splits.map(({ severity, isQuiet }) => (isQuiet ? `${severity}, quiet` : severity))).toEqual(expected);
+  expect(splits[0]?.facts?.splitNodes).toEqual(NODES);
 });
 
 test('a node that is switched off during a split was alive until its last answer, and not only until the cut', () => {
