@@ -118,6 +118,12 @@ export function asksAsRequester({ person, context }: PolicyQuestion, loaded: Loa
   return !context.namesOthers && isRequester(held, loaded.siteRoles ?? {});
 }
 
+/** An operator may ask for a rollback on a requester's terms. An admin has a permit of their own. */
+export function isOperatorsRollback({ action, person }: PolicyQuestion, loaded: LoadedPolicies): boolean {
+  const held = person.roles.flatMap((role) => loaded.roles.get(role) ?? []);
+  return action === 'snapshot.rollback' && held.includes('operator') && !held.includes('admin');
+}
+
 /** Cedar's context has a count of approvals for every role, which is 0 where nobody voted. */
 export function contextFor(circumstances: PolicyCircumstances, roles: Iterable<string>, asRequester = false): Context {
   const approvals = [...roles].map((role) => [role, approvalsFrom(circumstances, role)] as const);

@@ -15,7 +15,15 @@ import {
 import type { Answer, Ask } from './answer.ts';
 import { AnswerCache } from './answer-cache.ts';
 import { authorizer } from './authorize.ts';
-import { actionUid, asksAsRequester, contextFor, entitiesFor, principalUid, resourceUid } from './entities.ts';
+import {
+  actionUid,
+  asksAsRequester,
+  contextFor,
+  entitiesFor,
+  isOperatorsRollback,
+  principalUid,
+  resourceUid,
+} from './entities.ts';
 import { GuestEquivalence } from './guest-equivalence.ts';
 import { appliesToAction, attributesRead, mayReadTime, mentionsOf, turningMinutesOf } from './inspect.ts';
 import { policiesEscaped, policiesReadingLabels, readsLabelChange } from './label-readers.ts';
@@ -261,6 +269,7 @@ export class CedarJudge implements PolicyJudge {
   #prepareWithinOperators(question: PolicyQuestion): Ask {
     const asRequester = asksAsRequester(question, this.#loaded);
     const ask = this.#prepareVariant(question, asRequester);
+    if (isOperatorsRollback(question, this.#loaded)) return this.#orAsRequester(question, ask);
     if (!asRequester || ['read', 'control'].includes(this.riskOf(question.action) ?? '')) return ask;
     const person = { ...question.person, roles: [...question.person.roles, 'operator'] };
     const askAsOperator = this.#prepareVariant({ ...question, person }, true);
@@ -270,6 +279,19 @@ export class CedarJudge implements PolicyJudge {
       if (answer.errors.length > 0 || answer.policies.some((id) => id !== 'common.requester.asks')) return answer;
       const ofOperator = askAsOperator(circumstances);
       return ofOperator.allowed ? answer : ofOperator;
+    };
+  }
+
+  /** What a site permits its operators stands, whatever it forbids requesters. What it permits only requesters stays theirs. */
+  #orAsRequester(question: PolicyQuestion, ask: Ask): Ask {
+    const askAsRequester = this.#prepareVariant(question, true);
+    return (circumstances) => {
+      const answer = ask(circumstances);
+      if (answer.allowed || answer.errors.length > 0) return answer;
+      const ofRequester = askAsRequester(circumstances);
+      if (ofRequester.allowed)
+        return ofRequester.policies.includes('common.operator.rolls-back') ? ofRequester : answer;
+      return answer.policies.length > 0 ? answer : ofRequester;
     };
   }
 

@@ -85,7 +85,7 @@ unless
   (action == Action::"person.add" && context.proven && !context.riskCodes.contains("relink"))
 };
 
-// Only admins may ask for destructive work. Anybody else whom a site's own policy lets ask needs an admin.
+// Admins type their own destructive work. Anybody else who may ask, as for a rollback, needs an admin.
 @id("lead.destructive")
 forbid (principal is Person, action in Action::"destructive", resource)
 unless { principal in Role::"admin" || context.approvals.admin >= 1 };

@@ -65,3 +65,12 @@ test('a site’s own role of that name keeps its meaning', () => {
   );
   expect(answers).toEqual(['denied', 'denied', 'confirmation']);
 });
+
+describe.each(['team', 'strict', 'solo', 'lead'] as const)('an operator’s rollback under %s', (preset) => {
+  // biome-ignore format: this is a table
+  test.each<[string, object, unknown]>([
+    ['is not approved by operators', { ...TYPED, ...votesOf(2) }, expect.stringMatching(/^approvals/)],
+    ['runs with admins', { ...TYPED, ...BY_ADMINS }, 'allowed'],
+    ['is typed all the same', { ...BY_ADMINS, secondFactor: true }, 'typed-confirmation'],
+  ])('%s', (_, given, expected) => expect(answer({ preset }, 'snapshot.rollback', given, ['operator'])).toEqual(expected));
+});
