@@ -5,6 +5,7 @@ import { withRemedy } from '../core/site/doctor-finding.ts';
 import { flushCompileCache } from 'node:module';
 import { openPictures } from '../../adapters/pictures/index.ts';
 import { examineStoreDisk } from '../../adapters/store/disk.ts';
+import { findStrandedStore } from '../../adapters/store/going-back.ts';
 import { openStore } from '../../adapters/store/index.ts';
 import { findLastingFault } from '../../adapters/store/lasting-fault.ts';
 import { cedar } from '../../policies/cedar.ts';
@@ -130,6 +131,17 @@ async function announceStart(log: Log): Promise<Log> {
   return readyLog;
 }
 
+/** On an empty store, the bot would run without its grants, silences and audit log, and nobody would be told. */
+async function assertStoreInPlace(config: Config): Promise<void> {
+  const aside = await asOwnerOfStore(config, () => findStrandedStore(config.store));
+  if (aside === undefined) return;
+  fail('conflict', {
+    what: 'Bascule did not start',
+    why: `its store is empty, and a way back has set the earlier one aside as ${aside}`,
+    next: 'type that sudo bin/upgrade --back again, or sudo bin/upgrade to stay with this version. To begin anew, move what was set aside away',
+  });
+}
+
 export async function start({ config: file, health: port }: OptionValues): Promise<void> {
   const healthPort = readPortOption(port, '--health');
   const { config, remarks } = readConfigWithRemarks(file);
@@ -146,6 +158,7 @@ export async function start({ config: file, health: port }: OptionValues): Promi
   const greeted = Promise.withResolvers<void>();
   if (isTerminal) chats = chats.map((chat) => withFirstPostPrinted(chat, config, greeted.promise));
   becomeServiceAccount(config);
+  await assertStoreInPlace(config);
   const store = await asOwnerOfStore(config, () => openStore(config.store, auditSealer(config.keys)));
   const clock: CheckedClock = new CheckedClock(systemClock, () => readNodeClocks());
   const clusters = connectClusters(config, clock, log);

@@ -185,7 +185,8 @@ describe('with systemd', () => {
       const line = wayBackIn(upgraded);
       expect(wayBackIn(await type('bin/upgrade --yes'))).toBe(line);
       const refused = await type(plainLine);
-      expect([refused.code, refused.calls, wayBackIn(refused)]).toEqual([1, 'npm prefix\n', line]);
+      expect([refused.code, wayBackIn(refused)]).toEqual([1, line]);
+      expect(refused.calls).not.toMatch(/stop|restart/);
 
       const { said } = await type(line);
       expect(await running(), said).toEqual(old);

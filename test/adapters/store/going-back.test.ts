@@ -2,7 +2,13 @@ import { existsSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { dumpStore, loadStore } from '../../../adapters/store/backup.ts';
-import { readStoreFormat, setStoreAside } from '../../../adapters/store/going-back.ts';
+import {
+  ASIDE_PREFIX,
+  bringStoreBack,
+  findStrandedStore,
+  readStoreFormat,
+  setStoreAside,
+} from '../../../adapters/store/going-back.ts';
 import { STORE_FORMAT } from '../../../adapters/store/migrations.ts';
 import { openTempFolder } from '../../support/temp-folder.ts';
 import { create, onEachEngine, openAgain, store, testDatabase } from './sample-records.ts';
@@ -25,6 +31,34 @@ await onEachEngine(() => {
     await loadStore(where, Readable.from(backup));
     await openAgain();
     expect((await store.requests({})).map(({ id }) => id)).toEqual(['r1']);
+  });
+
+  test.each(['has not begun', 'was cut off'])('a store comes back if the restore in its place %s', async (how) => {
+    const { where } = testDatabase;
+    const name = `${ASIDE_PREFIX}20270108t120000z`;
+    await create('r1');
+    expect([await findStrandedStore(where), await bringStoreBack(where)]).toEqual([undefined, false]);
+    await store.close();
+    await setStoreAside(where, name);
+    const head = JSON.stringify({ bascule: 'store', schema: STORE_FORMAT - 1 });
+    if (how === 'was cut off') await expect(loadStore(where, Readable.from([head]))).rejects.toThrow('is missing');
+
+    expect(await findStrandedStore(where)).toBe(name);
+    expect([await bringStoreBack(where), await bringStoreBack(where)]).toEqual([true, false]);
+    await openAgain();
+    expect((await store.requests({})).map(({ id }) => id)).toEqual(['r1']);
+  });
+
+  test('a restored store is not replaced by the one that was set aside', async () => {
+    const { where } = testDatabase;
+    await create('r1');
+    const backup: string[] = [];
+    await dumpStore(where, async (line) => void backup.push(line));
+    await store.close();
+    await setStoreAside(where, `${ASIDE_PREFIX}20270108t110000z`);
+    await loadStore(where, Readable.from(backup));
+    expect([await findStrandedStore(where), await bringStoreBack(where)]).toEqual([undefined, false]);
+    await openAgain();
   });
 });
 
