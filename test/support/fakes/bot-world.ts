@@ -191,6 +191,8 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
       ),
     requests: () => open.store.requests({ limit: 200 }),
   });
+  // A restart may fail, and a bot is stopped only once.
+  let isStopped = false;
   // Another bot on the same store, or one that polls by itself, may post at any time.
   const giveUp = () => (options.store || options.polls ? undefined : standstill.giveUp());
   const clock = turnedClock((ms) => {
@@ -279,8 +281,10 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
     },
     async restart(between) {
       await open.bot.stop();
+      isStopped = true;
       await between?.();
       open = await openBot(parts);
+      isStopped = false;
     },
     settled,
     giveUp,
@@ -332,7 +336,7 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
     async close() {
       if (closed) return;
       closed = true;
-      await open.bot.stop();
+      if (!isStopped) await open.bot.stop();
       await slack.stop();
       await github?.close();
       await backupServer?.close();
