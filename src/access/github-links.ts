@@ -49,6 +49,10 @@ export function recordsWithCurrentIds(
       );
     },
     commandOf: async (run) => (await store.auditOf(run)).find(({ kind }) => kind === 'request')?.body['command'],
+    async requesterOf(run) {
+      const asked = (await store.auditOf(run)).find(({ kind }) => kind === 'request');
+      return asked && people.currentId(asked.who);
+    },
     async entry(kind, key) {
       const found = await store.keptRecord(kind, key);
       if (found) return withCurrentIds(found);

@@ -24,6 +24,8 @@ export interface KeptRecords {
   removalsOf?(person: string): Promise<readonly RequestRecord[]>;
   /** The command of a run that has written a record. The audit still knows it when the request has been deleted. */
   commandOf?(run: string): Promise<unknown>;
+  /** The id of the person or schedule that asked for a run, by the audit as well. */
+  requesterOf?(run: string): Promise<string | undefined>;
 }
 
 /** Without a vmid, it is a link to GitHub. */
