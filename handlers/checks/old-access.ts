@@ -2,30 +2,33 @@ import { toMs, toSeconds } from '../../src/core/basics/time-units.ts';
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { isAmongGuests } from '../../src/core/node-program/node-allowances.ts';
+import type { Sighting } from '../../src/core/node-program/nodes.ts';
 import { allowsVm } from '../../src/core/node-program/vm-allowance.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
+import { readSetAside } from '../../src/core/store/set-aside.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { oldestReplicationTime } from '../guest/recover/replicas.ts';
 import { vmidOfBackup } from '../guest/used-vmids.ts';
 import { isGrantActive } from '../ssh/github/key-changes.ts';
-import { type GrantPeriod, readGrantHistory } from '../ssh/grants/history.ts';
+import { type GrantPeriod, isForGuest, readGrantHistory } from '../ssh/grants/history.ts';
 import { privilegedRootDangers } from './changes/privileged.ts';
 
-type DiskChange = ChangeOf<'rollback' | 'create' | 'replace' | 'recover'>;
+type DiskChange = ChangeOf<'rollback' | 'create' | 'replace' | 'recover' | 'other'>;
 
 /** Accounts and keys are files of a guest, so they go back in time with its disks. The bot's records do not. */
 export const oldAccessCheck = defineCheck({
   name: 'old-access',
-  kinds: ['rollback', 'create', 'replace', 'recover'],
-  concerns: (change) => change.kind !== 'create' || (change.backup ?? change.original) !== undefined,
+  kinds: ['rollback', 'create', 'replace', 'recover', 'other'],
+  concerns(change) {
+    if (change.kind === 'other') return change.backTo !== undefined;
+    return change.kind !== 'create' || (change.backup ?? change.original) !== undefined;
+  },
   async inspect(changes, context) {
     const history = await readGrantHistory(context.kept);
-    // sshd itself refuses a key after its end, wherever it comes from.
-    const valid = history.filter(({ grant }) => isGrantActive(grant, context.clock.now()));
     const stays = ({ vmid }: DiskChange) =>
       !context.changes.some((other) => other.kind === 'destroy' && other.vmid === vmid);
-    const risks = await Promise.all(changes.filter(stays).map((change) => findDangers(change, valid, context)));
+    const risks = await Promise.all(changes.filter(stays).map((change) => findDangers(change, history, context)));
     if (risks.flat().length === 0) return {};
     const copy = changes.find((change) => change.kind === 'create');
     const note =
@@ -56,16 +59,25 @@ async function findDangers(
   if (!source) return [];
 
   const isHere = (grant: Grant) => grant.cluster === context.reader.name;
+  const isActive = (grant: Grant) => isGrantActive(grant, context.clock.now());
+  const sightings = await context.nodes.sightings?.all();
+  const isFor = (grant: Grant, mac: string | undefined) => {
+    if (mac === undefined) return isHere(grant);
+    if (grant.identity === mac) return true;
+    // The marks that were last seen under a number say nothing of a backup with another MAC address than its guest has now.
+    if (context.configured(grant.vmid)?.mac !== mac) return false;
+    const place = { cluster: context.reader.name, vmid: grant.vmid, mac };
+    return isForGuest(grant, place, sightings?.get(grant.vmid)?.users ?? []);
+  };
   // A backup may be that of another cluster, or of an earlier guest with that number.
-  const ofSource = related.filter(
-    ({ grant }) =>
-      grant.vmid === sourceVmid && (source.mac === undefined ? isHere(grant) : grant.identity === source.mac),
-  );
+  const ofSource = related
+    .filter(({ grant }) => grant.vmid === sourceVmid && isFor(grant, source.mac))
+    .filter(({ grant }) => isActive(grant) || outlivesItsKeys(grant, sightings?.get(grant.vmid)));
   const mac = context.configured(vmid)?.mac ?? source.mac;
   const present = related
     .filter(({ untilMs }) => untilMs === Number.POSITIVE_INFINITY)
     .map(({ grant }) => grant)
-    .filter((grant) => isHere(grant) && grant.vmid === vmid && (mac === undefined || grant.identity === mac));
+    .filter((grant) => isActive(grant) && isHere(grant) && grant.vmid === vmid && isFor(grant, mac));
 
   // Proxmox gives whole seconds. Without a time, the disks may be of any moment.
   const earliestMs = source.at ? toMs(source.at) : 0;
@@ -93,6 +105,16 @@ async function findDangers(
       context,
     )),
   ];
+}
+
+/** sshd refuses the granted keys after their end, wherever they come from. Sudo, a password and added keys have none. */
+function outlivesItsKeys(grant: Grant, seen: Sighting | undefined): boolean {
+  if (grant.sudo) return true;
+  if (!seen) return false;
+  const user = seen.users.find(({ name }) => name === grant.user);
+  // Nobody knows any more what a deleted account held.
+  if (!user) return true;
+  return !user.locked || user.keys.some(({ ours }) => !ours);
 }
 
 function covers(grant: Grant, other: Grant): boolean {
@@ -129,6 +151,14 @@ async function readSource(change: DiskChange, context: CheckContext): Promise<Di
     if (!zfs) return {};
     const at = oldestReplicationTime(zfs.snapshots);
     return at === undefined ? undefined : { at };
+  }
+  if (change.kind === 'other') {
+    const records = await readSetAside(context.kept, context.reader.name);
+    const there = records.filter(({ vmid, node }) => vmid === change.vmid && node === change.backTo?.node);
+    // A shutdown may have changed the config since its digest was recorded.
+    const aside =
+      there.find(({ digest }) => digest === change.backTo?.digest) ?? (there.length === 1 ? there[0] : undefined);
+    return { mac: aside?.mac, at: aside?.until };
   }
   if (change.kind === 'rollback') {
     const guest = context.configured(change.vmid);

@@ -2,9 +2,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { type Departure, defineSchedule, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { unlessFailed } from '../../src/core/failure.ts';
+import { type OwnedVm, STEPS_FOR_OWNED_VM } from '../../src/core/people/owned-vms.ts';
 import { OPEN_REQUEST_STATES } from '../../src/core/plans/request.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
 import { cardText, commandText, untyped } from '../../src/core/text/card-text.ts';
+import { refreshOwnedVms } from '../ssh/accounts/owned-vms.ts';
 import { kindAndVmid } from '../ssh/grants/granted-guest.ts';
 import { readGrantHistory } from '../ssh/grants/history.ts';
 import { otherPlacesOfKeys } from '../ssh/grants/known-findings.ts';
@@ -38,6 +40,8 @@ const leaverSchema = z.object({
   disabled: z.array(z.string()),
   /** Where else their keys were seen. */
   places: z.string().optional(),
+  /** The VMs that they own. */
+  vms: z.string().optional(),
 });
 type Leaver = z.infer<typeof leaverSchema>;
 
@@ -74,7 +78,13 @@ async function noteLeaver({ person, at }: Departure, context: ScheduleContext): 
     ...(onGithub?.keys ?? []).map((key) => key.fingerprint),
   ];
   const places = await otherPlacesOfKeys(fingerprints, context);
-  return places === undefined ? leaver : { ...leaver, places };
+  const { owned } = await refreshOwnedVms(context);
+  const isTheirs = (vm: OwnedVm) => vm.person === person || vm.fingerprints.some((one) => fingerprints.includes(one));
+  const vms = owned
+    .filter(isTheirs)
+    .map(({ label }) => label)
+    .join(', ');
+  return { ...leaver, ...(places !== undefined && { places }), ...(vms && { vms }) };
 }
 
 /** Updates `leaver`. */
@@ -101,7 +111,7 @@ async function endGrants(grants: readonly Grant[], leaver: Leaver, context: Sche
 
 async function postEnd(
   { person, at }: Departure,
-  { tries, guests, disabled, places }: Leaver,
+  { tries, guests, disabled, places, vms }: Leaver,
   context: ScheduleContext,
 ) {
   const name = (await personNames(context))(person);
@@ -114,13 +124,14 @@ async function postEnd(
     key: `${NAME}/${context.cluster}/${person}/${at}`,
     card: {
       title: `SSH access ${guests.length > 0 ? 'ENDS' : 'REMAINS'}: ${name} has left the chat`,
-      tone: places === undefined && failures.length === 0 ? 'plain' : 'warning',
+      tone: (places ?? vms) === undefined && failures.length === 0 ? 'plain' : 'warning',
       lines: [
         ...(guests.length > 0 ? ending : []),
         ...[...disabled, ...failures].map(untyped),
         ...(places
           ? [`The nightly check has seen a key of theirs that was added by hand, for ${places}. Delete it there.`]
           : []),
+        ...(vms ? [`They keep root in ${vms}. There, ${STEPS_FOR_OWNED_VM}.`] : []),
         cardText`Next: to end their sessions and roles too, ${commandText('person remove', { person })}`,
       ],
       footer: context.cluster,

@@ -2,6 +2,7 @@ import type { z } from 'zod';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { fail, unlessFailed } from '../../src/core/failure.ts';
 import type { FetchedGithubKeys } from '../../src/core/people/github.ts';
+import { OWNED_VMS_MEMORY, ownedVmsSchema } from '../../src/core/people/owned-vms.ts';
 import { formatStamp } from '../../src/core/plans/plan.ts';
 import { describeRequestState, OPEN_REQUEST_STATES } from '../../src/core/plans/request.ts';
 import {
@@ -24,6 +25,7 @@ import {
   noKeyCard,
   noKeyLine,
   otherPlacesLine,
+  ownedVmsLine,
 } from '../ssh/github/key-change-cards.ts';
 import {
   distinctChangedKeys,
@@ -48,6 +50,7 @@ import {
   hasKey,
   unconfirmedTooLong,
 } from './key-drift/decisions.ts';
+import { checkVmOwners } from './key-drift/vm-owners.ts';
 
 export const keyDrift = defineSchedule({
   name: 'key-drift',
@@ -55,7 +58,7 @@ export const keyDrift = defineSchedule({
   schedule: '*/30 * * * *',
   budget: 20,
   runsWithoutChannel: true,
-  after: ['ssh sync', 'ssh keep', 'ssh revoke', 'person remove'],
+  after: ['ssh sync', 'ssh keep', 'ssh revoke', 'person remove', 'vm create'],
   run: (context) => run(context),
 });
 
@@ -67,6 +70,7 @@ async function run(context: ScheduleContext): Promise<void> {
   const memory = (await context.recall(keyDriftMemorySchema)) ?? { told: {}, unsure: {} };
   const all = await readRecords(kept, GRANT_RECORDS, grantSchema);
   const here = all.filter((grant) => grant.cluster === cluster && isGrantActive(grant, clock.now()));
+  await checkVmOwners(here, context);
   const check = new KeyCheck(context, memory, await context.people());
   const holders: Holder[] = [];
   for (const [person, grants] of Map.groupBy(here, ({ person }) => person))
@@ -163,11 +167,10 @@ class KeyCheck {
     notice.isDoubtful ||= isDoubtful;
     await this.#remember();
     const who = this.#who(person, seen.login, notice);
-    const places = await otherPlacesOfKeys(notice.withdrawn, this.#context);
     const warnings = [
       ...(notice.isDoubtful && withdrawn.length > 0 ? [MOST_GONE] : []),
       ...(keyless.length > 0 ? [noKeyLine(who.name, keyless)] : []),
-      ...(places === undefined ? [] : [otherPlacesLine(places)]),
+      ...(await this.#linesOfOtherPlaces(notice.withdrawn)),
     ];
     await this.#tellHolder(notice, who, keyless);
     if (changes.length === 0) return this.#post(notice, noKeyCard(who, warnings), person, ['revoke']);
@@ -177,6 +180,16 @@ class KeyCheck {
       return this.#post(notice, keysChangedCard(who, changes, note, warnings), person, ['apply', ...keep, 'revoke']);
     };
     await post(await this.#removeDeletedKeys(person, changes, notice, post));
+  }
+
+  async #linesOfOtherPlaces(deleted: readonly string[]): Promise<readonly string[]> {
+    const places = await otherPlacesOfKeys(deleted, this.#context);
+    const { owned = [] } = (await this.#context.recall(ownedVmsSchema, OWNED_VMS_MEMORY)) ?? {};
+    const vms = owned.filter(({ fingerprints }) => fingerprints.some((one) => deleted.includes(one)));
+    return [
+      ...(places === undefined ? [] : [otherPlacesLine(places)]),
+      ...(vms.length === 0 ? [] : [ownedVmsLine(vms.map(({ label }) => label))]),
+    ];
   }
 
   /** They may not read the channel of the alerts, so they are told once where their grant was asked for. */
@@ -205,10 +218,9 @@ class KeyCheck {
     const notice = this.#memory.told[person];
     if (!notice) return;
     const deleted = notice.withdrawn?.filter((one) => !seen?.keys.some(({ fingerprint }) => fingerprint === one));
-    const places = await otherPlacesOfKeys(deleted ?? [], this.#context);
     await this.#context.postNotice({
       key: notice.key,
-      card: keysResolvedCard(this.#who(person, undefined, notice), why, places),
+      card: keysResolvedCard(this.#who(person, undefined, notice), why, await this.#linesOfOtherPlaces(deleted ?? [])),
     });
     delete this.#memory.told[person];
     await this.#remember();

@@ -4,6 +4,7 @@ import type { CardText } from '../core/chat/card.ts';
 import type { Chat, Platform } from '../core/chat/chat.ts';
 import type { Clock } from '../core/clock.ts';
 import { Failed, type PlainFailure, plainFailure } from '../core/failure.ts';
+import { type OwnedVm, STEPS_FOR_OWNED_VM } from '../core/people/owned-vms.ts';
 import { parseStamp } from '../core/plans/plan.ts';
 import type { DoctorFinding } from '../core/site/doctor-finding.ts';
 import {
@@ -18,12 +19,14 @@ import {
 import type { Store } from '../core/store/store.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
 import { capitalize } from '../core/text/format.ts';
-import { joinText } from '../core/text/parts.ts';
+import { guestPart, joinText } from '../core/text/parts.ts';
 import { type Membership, readSeen, type Seen } from './departures.ts';
 import type { People } from './people.ts';
 
 interface DepartureParts {
   readonly config: Pick<Config, 'people'>;
+  /** The VMs of all clusters that have an owner. */
+  readonly ownedVms?: readonly OwnedVm[];
   readonly people: People;
   readonly chats: readonly Pick<Chat, 'platform' | 'hasLeft'>[];
   readonly kept: Pick<KeptRecords, 'entries'>;
@@ -35,7 +38,7 @@ interface DepartureParts {
 
 const queuedSchema = z.object({ kind: z.string(), grant: grantSchema });
 
-/** Asks the chats about everybody who is listed or has SSH access. `people` learns whom cards should no longer ask. */
+/** Asks the chats about everybody who is listed, has SSH access or owns a VM. `people` learns whom cards should no longer ask. */
 export async function examinePeople(parts: DepartureParts): Promise<DoctorFinding[]> {
   const { clock, kept, people } = parts;
   const queued = await readRecords(kept, QUEUED_GRANT_RECORDS, queuedSchema);
@@ -47,11 +50,14 @@ export async function examinePeople(parts: DepartureParts): Promise<DoctorFindin
   const readMemory = async () => (parts.store ? await readSeen(parts.store) : {});
   const before = await readMemory();
   const unremoved = Object.keys(before).filter((id) => before[id]?.needsRemoval);
+  const byOwner = Map.groupBy(parts.ownedVms ?? [], ({ person }) => people.currentId(person));
+  const listed = people.listed.map((person) => person.id);
   const asked: Examined[] = [];
-  for (const id of new Set([...byPerson.keys(), ...people.listed.map((person) => person.id), ...unremoved])) {
+  for (const id of new Set([...byPerson.keys(), ...listed, ...unremoved, ...byOwner.keys()])) {
     const held = byPerson.get(id) ?? [];
     const needsRemoval = held.length > 0 || (await stillNeedsRemoval(id, before[id], parts));
-    asked.push({ id, grants: held, needsRemoval, ...(await askChats(id, parts)) });
+    const vms = byOwner.get(id) ?? [];
+    asked.push({ id, grants: held, vms, needsRemoval, ...(await askChats(id, parts)) });
   }
   await parts.onAnswers?.(
     asked.flatMap(({ membership, needsRemoval }) => (membership ? { ...membership, needsRemoval } : [])),
@@ -63,6 +69,7 @@ export async function examinePeople(parts: DepartureParts): Promise<DoctorFindin
 interface Examined extends ChatAnswers {
   readonly id: string;
   readonly grants: readonly Grant[];
+  readonly vms: readonly OwnedVm[];
   readonly needsRemoval: boolean;
 }
 
@@ -74,7 +81,7 @@ async function stillNeedsRemoval(id: string, seen: Seen | undefined, { people, s
 }
 
 async function examinePerson(
-  { id, grants, needsRemoval, left, failure }: Examined,
+  { id, grants, vms, needsRemoval, left, failure }: Examined,
   seen: Seen | undefined,
   parts: DepartureParts,
 ): Promise<DoctorFinding> {
@@ -85,14 +92,19 @@ async function examinePerson(
   const platforms = Object.keys(people.accountsOf(id)) as Platform[];
   const isDropped = !entry && !chats.some(({ platform }) => platforms.includes(platform));
   if (left.length === 0 && failure) return { about, state: 'unknown', says: failure.why, remedy: failure.next };
-  if (left.length === 0 && !isDropped) return { about, state: 'ok', says: 'no chat says that they have left' };
+  const isGone = left.length > 0 || isDropped;
+  if (!isGone && vms.length > 0 && people.removed.has(id))
+    return ownerFinding(about, 'Removed from Bascule', people.nameOf(id), vms);
+  if (!isGone) return { about, state: 'ok', says: 'no chat says that they have left' };
   const roles = entry?.roles.filter((role) => role !== 'viewer' && !people.removed.has(id)) ?? [];
   const hasSsh = grants.length > 0;
-  if (!needsRemoval && roles.length === 0)
-    return { about, state: (await wasRemovedWholly(id, parts)) ? 'ok' : 'off', says: 'they have no role or grant' };
-
   const name = people.nameOf(id);
   const where = (isDropped ? platforms : left).map(capitalize).join(' or ') || 'the config';
+  if (!needsRemoval && roles.length === 0) {
+    if (vms.length > 0) return ownerFinding(about, `No longer in ${where}`, name, vms);
+    return { about, state: (await wasRemovedWholly(id, parts)) ? 'ok' : 'off', says: 'they have no role or grant' };
+  }
+
   let evidence = `the team has no active ${where} account for`;
   if (isDropped)
     evidence =
@@ -109,10 +121,37 @@ async function examinePerson(
     remedy: cardText`if ${name} has left the team, ${joinText(steps, ', then ')}`,
     alert: {
       title: `No longer in ${where}: ${name} ${stillHas(hasSsh, needsRemoval)}`,
-      lines: hasSsh && seen?.isDoubtful ? [WHY_NOTHING_ENDED] : [],
+      lines: [
+        ...(hasSsh && seen?.isDoubtful ? [WHY_NOTHING_ENDED] : []),
+        ...(vms.length > 0 ? [cardText`${ownedVmsSentence(vms)} There, ${STEPS_FOR_OWNED_VM}.`] : []),
+      ],
+      parts: vms.map(({ label }) => label),
       over: `${name} is back, or all their known access was removed`,
       severity: 'warning',
       offers: needsRemoval ? [{ label: 'Remove all access', command: 'person remove', options: { person: id } }] : [],
+    },
+  };
+}
+
+function ownedVmsSentence(vms: readonly OwnedVm[]): CardText {
+  const names = vms.map((vm) => [guestPart(vm, vm.label)]);
+  return cardText`Bascule cannot take away their root access to ${joinText(names, ', ')}.`;
+}
+
+/** Only VMs are left. The bot may be unable to look into them, so a person says when they are done. */
+function ownerFinding(about: string, headline: string, name: string, vms: readonly OwnedVm[]): DoctorFinding {
+  return {
+    about,
+    state: 'warning',
+    says: `${name} is the owner of a VM from vm create`,
+    remedy: `${STEPS_FOR_OWNED_VM}. Deleting that line marks a VM as done, and the button marks all`,
+    alert: {
+      title: `${headline}: ${name} still has root in a VM`,
+      over: `${name} is back, or all their known access was removed`,
+      severity: 'warning',
+      parts: vms.map(({ label }) => label),
+      lines: [ownedVmsSentence(vms)],
+      isClosedByHand: true,
     },
   };
 }

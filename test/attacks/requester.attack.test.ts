@@ -90,7 +90,8 @@ describe.each(['team', 'strict', 'solo', 'lead'] as const)('under %s', (preset) 
       'ct create x person:me,alice',
     ];
     for (const line of lines) await says('vera', line, NOT_ALLOWED, 'only for themselves');
-    for (const line of ['ssh list', 'ssh who wiki', 'audit show', 'node log ovh1'])
+    await says('vera', 'ssh list', 'You have no SSH access');
+    for (const line of ['ssh list wiki', 'ssh who wiki', 'audit show', 'node log ovh1'])
       await says('vera', line, NOT_ALLOWED);
     const reads = ['file.contents', ...commands.filter(({ risk }) => risk === 'read').map(({ action }) => action)];
     const deniedTo = (role: string) => reads.filter((action) => isDenied(judge, role, action, 'read'));

@@ -1,5 +1,5 @@
-import { appendFileSync } from 'node:fs';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { demoWorld } from '../../adapters/simulator/cluster/demo-world.ts';
 import { accessEnded } from '../../handlers/schedules/access-ended.ts';
 import type { World } from '../support/fakes/bot-world.ts';
@@ -81,6 +81,35 @@ describe.skipIf(reasonToSkip())('in a real container', () => {
     await world.becomes('done', 'ssh extend');
     expect(await logIn('desk', 'echo $SHELL; /opt/sudo -n id -u')).toBe('/bin/bash\n0\n');
     expect(await logIn('laptop', 'true')).toContain('Permission denied');
+  });
+
+  test('after a new MAC address, a key that was deleted on GitHub is refused, and the grant is extended and revoked', async () => {
+    const world = await openBot();
+    const [kept, lost] = [logins.newKey('kept'), logins.newKey('lost')];
+    const logIn = (key: string) => logins.ssh(key, 'eli@ct', '/opt/sudo -n id -u');
+    async function approved(command: string, rest: string): Promise<void> {
+      await world.oscar.says(`${command} @vera ${rest}`);
+      const { id } = await world.becomes('waiting', command);
+      await world.nina.clicks('Approve', id);
+      await world.becomes('done', command);
+    }
+    world.github.change('vera-hub', kept, lost);
+    await approved('person add', 'github:vera-hub name:eli');
+    await approved('ssh grant', `${VMID} sudo:yes for:1h jump:no`);
+    expect(await logIn('lost')).toBe('0\n');
+
+    const net0 = 'name=eth0,bridge=vmbr0,hwaddr=BC:24:11:09:E4:72,ip=dhcp,type=veth';
+    world.guest(VMID)!.config['net0'] = net0;
+    const file = `/etc/pve/lxc/${VMID}.conf`;
+    writeFileSync(file, `${readFileSync(file, 'utf8').replaceAll(/^net0:.*\n/gm, '')}net0: ${net0}\n`);
+    onTestFinished(() => writeFileSync(file, readFileSync(file, 'utf8').replace(`net0: ${net0}\n`, '')));
+    world.github.change('vera-hub', kept);
+    await approved('ssh sync', 'only:removals');
+    expect(await logIn('lost')).toContain('Permission denied');
+    await approved('ssh extend', `${VMID} for:8h`);
+    expect(await logIn('kept')).toBe('0\n');
+    await approved('ssh revoke', `${VMID} account:remove`);
+    expect(await logIn('kept')).toContain('Permission denied');
   });
 
   /** Vera is no operator. She gets an account with a key of her own beside the granted one. */

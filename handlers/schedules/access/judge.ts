@@ -1,19 +1,22 @@
 import { DAY, toMs } from '../../../src/core/basics/time-units.ts';
+import { isShut } from '../../../src/core/node-program/guest-logins.ts';
 import type { CtUser } from '../../../src/core/node-program/nodes.ts';
 import { ACCESS_SCHEDULES } from '../../../src/core/people/access-schedules.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
 import type { StoreDoubt } from '../../../src/core/store/store-doubt.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { findLeftovers, hasEnded, type Leftover, mayLetIn } from '../../ssh/accounts/leftovers.ts';
+import { hasOurSudo } from '../../ssh/accounts/sudo.ts';
 import { type AccessFinding, accessFinding, compareAccountsWithGrants } from '../../ssh/grants/compare.ts';
 import {
   endOfPeriod,
   findGrantOfKey,
+  findHolderOfAccount,
   type GrantPeriod,
   type GuestPlace,
   isCurrent,
   isForGuest,
-  isKeyOfGrant,
+  isForNumber,
   isRecorded,
 } from '../../ssh/grants/history.ts';
 import { expiryInKeyOptions } from '../../ssh/grants/key-lines.ts';
@@ -62,11 +65,14 @@ export function judgeGuest(facts: GuestFacts): Verdict {
   const { place, users, history, queued, isClockInDoubt } = facts;
   // By a clock in doubt no grant has run out.
   const now = isClockInDoubt ? 0 : facts.now;
-  const grants = history.flatMap((period) => (isCurrent(period, now) && isOwn(period, facts) ? period.grant : []));
+  const grants = history.flatMap((period) =>
+    isCurrent(period, now) && isForGuest(period.grant, place, users) ? period.grant : [],
+  );
   const findings = compareAccountsWithGrants(place.vmid, users, grants, now, history).filter(
     // The nightly check reports keys that were added by hand. An expired line opens nothing, but its account may.
     ({ kind, user = '' }) => kind !== 'foreign' && kind !== 'ended' && !queued.has(user),
   );
+  findings.push(...users.filter((user) => !queued.has(user.name)).flatMap((user) => describeForgotten(user, facts)));
   const closings: Closing[] = [];
   const owners: Record<string, Owner> = isClockInDoubt ? { ...facts.owners } : {};
   const inDoubt = new Set<string>();
@@ -83,7 +89,9 @@ export function judgeGuest(facts: GuestFacts): Verdict {
     const isShown = owner === AFTER_START && findings.some((found) => found.user === user.name && found.holder);
     if (!isShown) findings.push(...describe(leftover, { owner, isBeyondLock, isInDoubt }, facts, now));
   }
-  const records = history.filter((period) => isRecorded(period) && !isCurrent(period, now) && isHere(period, place));
+  const records = history.filter(
+    (period) => isRecorded(period) && !isCurrent(period, now) && isForNumber(period.grant, place),
+  );
   for (const { grant } of records) {
     if (inDoubt.has(grant.user) || queued.get(grant.user) === 'revoke' || facts.isAwaited(grant)) continue;
     for (const by of [ENDED, NIGHTLY])
@@ -92,15 +100,6 @@ export function judgeGuest(facts: GuestFacts): Verdict {
   }
   return { closings, findings, owners };
 }
-
-/** A guest keeps its number when it gets a new MAC address. */
-const isHere = ({ grant }: GrantPeriod, { cluster, vmid }: GuestPlace): boolean =>
-  grant.cluster === cluster && grant.vmid === vmid;
-
-/** After a new MAC address, the grant's lines still tell its guest from a new one. The nightly check reports that. */
-const isOwn = (period: GrantPeriod, { place, users }: GuestFacts): boolean =>
-  isForGuest(period.grant, place) ||
-  (isHere(period, place) && users.some((user) => user.keys.some((key) => isKeyOfGrant(period.grant, user, key))));
 
 const takesAccess = ({ markers, withdrawn, hasSudo }: Leftover): boolean =>
   markers.length + withdrawn.length > 0 || hasSudo;
@@ -111,8 +110,8 @@ function ownerOf({ user, period, markers }: Leftover, facts: GuestFacts, now: nu
   const isOver = !isCurrent(period, now);
   const isNews = (isOver ? endOfPeriod(period) : period.fromMs) > seenUntil;
   const before = owners[user.name];
-  if (isOver && isHere(period, place) && (isNews || isRecorded(period) || before === ENDED)) return ENDED;
-  if (before === AFTER_START || (isNews && !isForGuest(period.grant, place))) return AFTER_START;
+  if (isOver && isForNumber(period.grant, place) && (isNews || isRecorded(period) || before === ENDED)) return ENDED;
+  if (before === AFTER_START || (isNews && !isForGuest(period.grant, place, [user]))) return AFTER_START;
   // What somebody has reopened is still theirs after a reboot. Only old disks bring the bot's lines back.
   return hasStarted && (before !== 'person' || markers.length > 0) ? AFTER_START : 'person';
 }
@@ -125,7 +124,7 @@ function closingsOf(leftover: Leftover, owner: Owner, facts: GuestFacts): readon
   if (owner === 'person') return [];
   const { user, period, isOpen } = leftover;
   // Somebody may be working in an account from before the upgrade, unless it has been seen closed in this very guest.
-  const isSpared = endOfPeriod(period) < facts.since && (owner === ENDED || !isHere(period, facts.place));
+  const isSpared = endOfPeriod(period) < facts.since && (owner === ENDED || !isForNumber(period.grant, facts.place));
   const closing = { by: owner, person: period.grant.person, user: user.name, locks: isOpen && !isSpared };
   if (!takesAccess(leftover)) return closing.locks ? [closing] : [];
   const isLeftToNight = owner === ENDED && !facts.isAwaited(period.grant);
@@ -150,6 +149,15 @@ function hasLaterAccess(user: CtUser, history: readonly GrantPeriod[], now: numb
     const grant = findGrantOfKey(history, user, key);
     return !grant || grant.until !== expiryInKeyOptions(key.options);
   });
+}
+
+/** An account of the bot may outlive both its grant's record and its lines. While it has such a line, that is reported. */
+function describeForgotten(user: CtUser, { place, history }: GuestFacts): readonly AccessFinding[] {
+  const isLeft = hasOurSudo(user) || (user.ours && user.keys.length > 0);
+  if (!isLeft || isShut(user) || user.keys.some(({ ours }) => ours)) return [];
+  if (findHolderOfAccount(history, place, user)) return [];
+  const says = `${place.vmid} ${user.name}: the account is open${hasOurSudo(user) ? ' and has sudo' : ''}, by a grant that the bot does not know`;
+  return [{ ...accessFinding('unknown', place.vmid, says, { mark: user.name }), user: user.name, holder: user.name }];
 }
 
 /** An account without key, password or sudo is worth no alert. */

@@ -19,6 +19,7 @@ import { hasStartedAnew, SAME_START_MS, startOf, whyDue } from './due.ts';
 import { type Closing, type GuestFacts, judgeGuest, type Verdict } from './judge.ts';
 import { type AccessRecords, readAccessRecords, readChanges } from './records.ts';
 import { endsToFollow, isClosingUnderWay, judgeUnread, PATIENCE_MS, visitsInTurn, whenToAlert } from './round.ts';
+import { tellShutOut } from './shut-out.ts';
 
 /**
  * The loop of the three schedules that look into guests: choose, read, judge, ask, pause. Each asks only for what the
@@ -243,6 +244,7 @@ class Round {
       const showAt = whenToAlert(check.problem?.showAt, isUnderWay, now);
       check.problem = { ...(await problemOf(guest, verdict.findings, check.whyNotClosed, this.#context)), showAt };
     }
+    if (hasStarted && check.problem) await tellShutOut(guest, verdict.findings, check.problem.showAt, this.#context);
   }
 
   #noteUnread({ guest, check, ends }: Visit, why: string, hasStarted: boolean): void {

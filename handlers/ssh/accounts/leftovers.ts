@@ -61,7 +61,7 @@ function leftoverOf(
   const current = known.flatMap(({ periods }) => periods).filter((one) => isCurrent(one, now));
   const ended = known.filter(({ periods }) => !periods.some((one) => current.includes(one)));
   const markers = [...new Set(ended.flatMap(({ key }) => key.marker ?? []))].sort();
-  const isOwnRecord = isRecorded(holder) && isForGuest(holder.grant, place);
+  const isOwnRecord = isRecorded(holder) && isForGuest(holder.grant, place, [user]);
   // One run may have granted several guests. A copy is in use while any of these grants lasts.
   const period = isOwnRecord || isCurrent(holder, now) ? holder : (current.at(-1) ?? holder);
   const leftover = { user, period, markers, withdrawn: [], isOpen: false, hasLostMark: false, isOnRecord: false };
@@ -73,7 +73,7 @@ function leftoverOf(
       .filter(({ key, periods }) => periods.includes(period) && !grant.fingerprints.includes(key.fingerprint ?? ''))
       .flatMap(({ key, periods }) => (!hasOurLock(user) && findGrantedKey(periods, key.fingerprint)) || []);
     const hadSudo = history.some(
-      (one) => isForGuest(one.grant, place) && one.grant.user === user.name && one.grant.sudo,
+      (one) => isForGuest(one.grant, place, [user]) && one.grant.user === user.name && one.grant.sudo,
     );
     return { ...leftover, withdrawn, hasSudo: isOwnRecord && hasOurSudo(user) && !grant.sudo && hadSudo };
   }

@@ -110,6 +110,9 @@ export function accountTakeoverCard(
 export const otherPlacesLine = (places: string): string =>
   `The nightly check has also seen the deleted key in lines that were added by hand, for ${places}. Delete it there.`;
 
+export const ownedVmsLine = (labels: readonly string[]): string =>
+  `The deleted key gives root in ${[...new Set(labels)].join(', ')}, where Bascule cannot remove it. Delete it from authorized_keys inside, then in Proxmox (Cloud-Init).`;
+
 export const noKeyLine = (name: string, grants: readonly Grant[]): string =>
   `No granted key is left, so ${name} cannot log in to ${listContainers(grants)}.`;
 
@@ -141,13 +144,13 @@ export const keysOutdatedCard = (who: KeyChangeSubject): NoticeCard => ({
   lines: ['The keys have changed again, see the newer message.'],
 });
 
-/** `places` are where a deleted key still works. */
-export function keysResolvedCard(who: KeyChangeSubject, why: string, places?: string): NoticeCard {
-  if (places !== undefined)
+/** `elsewhere` says where a deleted key still works. */
+export function keysResolvedCard(who: KeyChangeSubject, why: string, elsewhere: readonly string[] = []): NoticeCard {
+  if (elsewhere.length > 0)
     return {
       title: `Deleted GitHub key STILL works: ${who.name}`,
       tone: 'warning',
-      lines: [`${capitalize(why)}.`, otherPlacesLine(places)],
+      lines: [`${capitalize(why)}.`, ...elsewhere],
     };
   return { title: `Resolved: GitHub keys of ${who.name}`, tone: 'good', lines: [`${capitalize(why)}.`] };
 }

@@ -45,7 +45,7 @@ export interface AccessFinding {
   readonly holder?: string;
   /** The account and the line that it is about. */
   readonly user?: string;
-  readonly key?: Pick<CtKey, 'fingerprint' | 'comment'>;
+  readonly key?: Pick<CtKey, 'fingerprint' | 'comment' | 'options'>;
   /** The node refuses to lock the account, so only its removal closes it. */
   readonly isBeyondLock?: boolean;
 }

@@ -1,7 +1,6 @@
 import type { CardText } from '../../../src/core/chat/card.ts';
-import type { ClusterReader, Guest, GuestDetail } from '../../../src/core/cluster/cluster.ts';
+import type { ClusterReader, Guest } from '../../../src/core/cluster/cluster.ts';
 import type { NodeCall } from '../../../src/core/plans/plan.ts';
-import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
 import { commandText } from '../../../src/core/text/card-text.ts';
@@ -20,16 +19,12 @@ export const withTemplates = async (from: ClusterReader) => [
 /** Only the record of a VM has a type, so that those of containers stay as earlier versions read them. */
 export const grantTypeField = ({ type }: Guest): Pick<Grant, 'type'> => (type === 'qemu' ? { type } : {});
 
-/** Whether the guest has the number and the kind of the granted one. Only its MAC address can say more. */
+/** Whether the guest has the number and the kind of the granted one. `isGuestOfGrant` says more. */
 export const mayBeGrantedGuest = (guest: Guest, { vmid, type = 'lxc' }: OfGuest): boolean =>
   guest.vmid === vmid && guest.type === type;
 
 export const grantIdentityField = ({ pveIdentity }: Pick<Guest, 'pveIdentity'>): Pick<Grant, 'pveIdentity'> =>
   pveIdentity ? { pveIdentity: { uid: pveIdentity.uid } } : {};
-
-/** Whether the grant gives access to this guest. Ending it goes by the MAC alone: a guest may lose its uid and get another. */
-export const isGrantedGuest = (guest: GuestDetail, grant: Grant): boolean =>
-  guest.mac === grant.identity && hasSameUid(guest, grant) !== false;
 
 /** Writes `CT 103` or `VM 200`. */
 export const kindAndVmid = ({ type = 'lxc', vmid }: OfGuest): string => guestLabel({ type, vmid, name: '' });

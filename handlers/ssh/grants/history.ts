@@ -41,8 +41,19 @@ export interface GuestPlace {
   readonly mac: string | undefined;
 }
 
-export const isForGuest = (grant: Grant, { cluster, vmid, mac }: GuestPlace): boolean =>
-  grant.cluster === cluster && grant.vmid === vmid && grant.identity === mac;
+export const isForNumber = (grant: Grant, { cluster, vmid }: GuestPlace): boolean =>
+  grant.cluster === cluster && grant.vmid === vmid;
+
+/**
+ * Whether a guest is the one of a grant. After a new MAC address, the grant's marks in its accounts still tell it from a
+ * guest that merely has the number.
+ */
+export const isForGuest = (grant: Grant, place: GuestPlace, users: readonly CtUser[]): boolean =>
+  isForNumber(grant, place) && (grant.identity === place.mac || users.some((user) => hasMarkOf(grant, user)));
+
+const hasMarkOf = (grant: Grant, user: CtUser): boolean =>
+  grant.user === user.name &&
+  (user.note === `bascule=${grant.id}` || user.keys.some((key) => isKeyOfGrant(grant, user, key)));
 
 /** Finds the last grant of an account. In a copy, which has had none, the marker in its comment or its keys tells. */
 export function findHolderOfAccount(
@@ -51,9 +62,8 @@ export function findHolderOfAccount(
   user: CtUser,
 ): GrantPeriod | undefined {
   const named = history.filter(({ grant }) => grant.user === user.name);
-  const hasMarker = ({ grant }: GrantPeriod) =>
-    user.note === `bascule=${grant.id}` || user.keys.some((key) => isKeyOfGrant(grant, user, key));
-  return named.findLast(({ grant }) => isForGuest(grant, place)) ?? named.findLast(hasMarker);
+  const own = named.findLast(({ grant }) => isForGuest(grant, place, [user]));
+  return own ?? named.findLast(({ grant }) => hasMarkOf(grant, user));
 }
 
 /** Lists the periods of the grant that wrote this line. One run may grant several guests, of which this one counts. */
@@ -64,7 +74,7 @@ export function periodsOfKey(
   key: CtKey,
 ): readonly GrantPeriod[] {
   const all = history.filter(({ grant }) => isKeyOfGrant(grant, user, key));
-  const own = all.filter(({ grant }) => isForGuest(grant, place));
+  const own = all.filter(({ grant }) => isForGuest(grant, place, [user]));
   return own.length > 0 ? own : all;
 }
 

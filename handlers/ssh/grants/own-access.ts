@@ -8,10 +8,11 @@ import { within } from '../../../src/core/waiting/within.ts';
 import { loginSeenBy } from '../../ct/create/ssh-readiness.ts';
 import { readAllAddresses } from '../../guest/current-address.ts';
 import { isGrantActive } from '../github/key-changes.ts';
-import { isGrantedGuest, kindAndVmid, mayBeGrantedGuest } from './granted-guest.ts';
+import { kindAndVmid, mayBeGrantedGuest } from './granted-guest.ts';
 import type { GrantIntent } from './intent.ts';
 import { proxyJumpArgument, sshLoginLine } from './login-command.ts';
 import { queuedForGrant, queuedWithoutGrant, readHeldAccess } from './plan-revoke.ts';
+import { isGrantedGuest, readOrRecallAccounts } from './same-guest.ts';
 import { describeTimeLimit } from './time-limit.ts';
 
 const MAX_SHOWN = 10;
@@ -47,11 +48,11 @@ export async function describeOwnAccess(context: ReadContext): Promise<Pick<Card
 }
 
 async function findLogin(grant: Grant, context: ReadContext): Promise<{ note?: string; login?: string }> {
-  const { reader, defaults } = context.inCluster(grant.cluster);
+  const { reader, nodes, defaults } = context.inCluster(grant.cluster);
   const readGuest = async () => {
     const guest = (await reader.guests()).find((one) => mayBeGrantedGuest(one, grant));
     const detail = guest && (await reader.guestDetailFromConfig(guest));
-    if (!detail || !isGrantedGuest(detail, grant)) return 'gone';
+    if (!detail || !isGrantedGuest(detail, grant, await readOrRecallAccounts(detail, [grant], nodes))) return 'gone';
     return { status: guest.status, ...(await readAllAddresses(detail, reader)) };
   };
   const seen = await within(GUEST_WAIT_MS, unlessFailed(readGuest));

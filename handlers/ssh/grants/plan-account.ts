@@ -80,7 +80,7 @@ function findFormerHolder(
   if (!login?.home.former) return undefined;
   const named = history.filter(({ grant }) => grant.user === name);
   // A copy has the homes of its original, which is not known here.
-  return named.findLast(({ grant }) => isForGuest(grant, place)) ?? named.at(-1);
+  return named.findLast(({ grant }) => isForGuest(grant, place, [])) ?? named.at(-1);
 }
 
 /** A home holds tokens and passwords, so another GitHub account gets neither it nor its uid. */

@@ -63,7 +63,7 @@ export async function planClosing(
     if (deferred) throwRefusal('unavailable', { why: deferred.why ?? '', next: 'wait: the bot tries again' });
 
     const guest = (await reader.guests()).find((one) => one.vmid === vmid && one.status === 'running');
-    // After a new MAC address the record no longer fits the guest, but the markers in it still do.
+    // Without a record that is for this guest, the markers in it tell what is left.
     const goesByMarkers = revocations.every(({ when }) => when === 'gone');
     const inGuest =
       guest && goesByMarkers && mayBeGranted(guest) ? await planLeftovers(guest, person, locks, context) : undefined;
@@ -71,7 +71,7 @@ export async function planClosing(
     if (steps.length === 0) throwRefusal('conflict', { why: 'Nothing of it is left', next: 'nothing to do' });
     const first = inGuest?.steps.length ? undefined : revocations[0];
     const label = first ? revokedGuestLabel(first) : guestLabel(guest!);
-    const identity = first ? first.grant.identity : inGuest?.mac;
+    const identity = first ? (first.mac ?? first.grant.identity) : inGuest?.mac;
     const lines = revocationLines(revocations, { ...held, queued: [] }, { now: clock.now(), zone, wording: 2 });
     return {
       target: guest && first?.when !== 'gone' ? guestTarget(guest, { identity }) : { kind: 'person', id: person, name },

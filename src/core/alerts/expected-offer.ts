@@ -5,14 +5,20 @@ import { hasTrait, isKind } from './news-kinds.ts';
 import { type Problem, problemsOfAlert } from './problems.ts';
 
 export const EXPECTED_LABEL = 'This is expected…';
-export const CHECKED_TITLE = 'Mark as checked';
 
 export const REGULAR_LABEL = 'This happens regularly…';
 
 /** Nothing is left to expect of a problem that has ended, except its return, and nobody expects a damaged disk. */
-function expectedLabelOf({ kind, state }: Incident): string {
-  if (state !== 'open') return REGULAR_LABEL;
-  return kind === 'disk-in-doubt' ? `${CHECKED_TITLE}…` : EXPECTED_LABEL;
+function expectedLabelOf(alert: Incident): string {
+  if (alert.state !== 'open') return REGULAR_LABEL;
+  const title = titleOfMarking(alert);
+  return title ? `${title}…` : EXPECTED_LABEL;
+}
+
+/** These alerts ask for work that the bot cannot see, so a person says that it is over. */
+export function titleOfMarking(alert: Incident): string | undefined {
+  if (alert.kind === 'disk-in-doubt') return 'Mark as checked';
+  return alert.kind === 'bot-trouble' && isAboutPastEvent(alert) ? 'Mark as done' : undefined;
 }
 
 /** The button with which a person accepts an alert, if there is anything to accept. A past event has no end to ask for. */

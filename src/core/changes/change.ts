@@ -35,6 +35,8 @@ interface GeneralChange {
   readonly kind: 'other';
   /** What the guest has afterwards. A change that adds size without saying so is above every cap. */
   readonly sizes?: PlannedSizes;
+  /** The guest goes back to the disks that this node has kept with the config of this digest. */
+  readonly backTo?: { readonly node: string; readonly digest: string };
 }
 
 interface ChangeSubject {

@@ -50,6 +50,8 @@ export interface FindingAlert {
   readonly offers?: readonly CommandOffer[];
   /** People are notified again when a new one appears. */
   readonly parts?: readonly string[];
+  /** The bot cannot see the work that ends it, so a person may mark it as done. */
+  readonly isClosedByHand?: true;
   /** These get a copy without buttons. They are no alert channels, so it must name no guest. */
   readonly alsoAt?: readonly { readonly platform: Platform; readonly channel: string }[];
 }

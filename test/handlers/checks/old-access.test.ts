@@ -13,12 +13,13 @@ const TAKEN = NOW - 5 * 3_600_000;
 const [BEFORE, AFTER] = [TAKEN - 60_000, TAKEN + 60_000];
 type Write = readonly [at: number, grant: Partial<Grant> | 'revoked'];
 
-function history(writes: readonly Write[], common: Partial<Grant> = {}) {
+function history(writes: readonly Write[], common: Partial<Grant> = {}, setAside: readonly object[] = []) {
   const records = writes.map(([at, grant]) => {
     const entry = grantEntry(granted({ until: undefined, ...common, ...(grant === 'revoked' ? {} : grant) }));
     return { ...entry, at, value: grant === 'revoked' ? null : entry.value };
   });
-  return around({ kept: { entries: async () => [], entry: async () => undefined, history: async () => records } });
+  const entries = async (shelf: string) => (shelf === 'set-aside' ? setAside.map((value) => ({ value }) as never) : []);
+  return around({ kept: { entries, entry: async () => undefined, history: async () => records } });
 }
 
 const held = (from: number, until: number, grant: Partial<Grant> = {}) =>
@@ -50,6 +51,16 @@ const allows = (more = {}) =>
     hello: async (node) => ({ ...(await helloWithoutVms(node)), ...more }),
     zfsSnapshots: fakeNodes([]).zfsSnapshots,
   });
+const EXPIRED = { until: '20261115T120000Z' };
+function lastSeen(account: object) {
+  const users = [{ name: granted().user, locked: true, keys: [], ...account }];
+  return ssh({ sightings: { all: async () => new Map([[103, { at: NOW, users }]]) } as never });
+}
+const KEPT = {
+  ...{ cluster: 'off', vmid: 103, type: 'lxc', name: 'robotoff', node: 'ovh2', digest: 'd', until: TAKEN / 1000 },
+  ...{ addresses: [], volumes: [], isNumberHeld: false, mayGoHome: false },
+};
+const backToKept = { kind: 'other', vmid: 103, backTo: { node: 'ovh2', digest: 'd' }, does: [], countsAs: [] } as const;
 const UNCHECKED = [risk('access-returns', 150), note('cannot check', 'does not allow SSH access in 150')];
 
 // biome-ignore format: this is a table
@@ -64,6 +75,15 @@ test.each<Row>([
   ['warns where it began within that second', rollback(), [BACK, CHECKED], held(TAKEN + 999, AFTER)],
   ['does not where it began with the next', rollback(), NOTHING, held(TAKEN + 1000, AFTER)],
   ['does not of a key that has expired by itself', rollback(), NOTHING, held(BEFORE, AFTER, { until: '20261115T120000Z' })],
+  ['warns of its sudo, which has no end', rollback(), [risk('access-returns', 103, 'alice (sudo)'), CHECKED], held(BEFORE, AFTER, { ...EXPIRED, sudo: true })],
+  ['warns of the keys that were added to its account', rollback(), [BACK, CHECKED], held(BEFORE, AFTER, EXPIRED), lastSeen({ keys: [{ ours: false }] })],
+  ['warns of its password', rollback(), [BACK, CHECKED], held(BEFORE, AFTER, EXPIRED), lastSeen({ locked: false })],
+  ['warns where that account was deleted', rollback(), [BACK, CHECKED], held(BEFORE, AFTER, EXPIRED), lastSeen({ name: 'other' })],
+  ['does not where it has nothing else', rollback(), NOTHING, held(BEFORE, AFTER, EXPIRED), lastSeen({})],
+  ['does not take a grant that has run out for one that is lost', rollback(), NOTHING, history([[AFTER, EXPIRED]])],
+  ['knows a guest with a new MAC address by its marks', rollback(), [BACK, CHECKED], held(BEFORE, AFTER, { identity: 'other' }), lastSeen({ note: `bascule=${granted().id}` })],
+  ['warns of going back to kept disks', backToKept, [BACK, CHECKED], history([[BEFORE, {}], [AFTER, 'revoked']], {}, [KEPT])],
+  ['goes by the time of those disks', backToKept, NOTHING, history([[AFTER, {}], [AFTER + 1, 'revoked']], {}, [KEPT])],
   ['does not of an earlier guest with the number', rollback(), NOTHING, held(BEFORE, AFTER, { identity: 'other' })],
   ['does not of another guest', rollback(), NOTHING, held(BEFORE, AFTER, { vmid: 110 })],
   ['takes a snapshot without a time for one of any moment', rollback(), [BACK, CHECKED], held(AFTER, AFTER + 1), unanswered('snapshots')],

@@ -23,6 +23,7 @@ const USUAL = { ...HAS_ACCESS, ...onGithub(7, 'new'), typed: EVERYWHERE };
 const records = (...seeds: string[]) => ({
   step: { 'book 103 alice-hub': { call: { value: { fingerprints: seeds.map((seed) => keyOf(seed).fingerprint) } } } },
 });
+const NEW_MAC = { mac: 'BC:24:11:99:99:99' };
 const ONLY_REMOVES = { ...records(), risks: ['only-removals'] };
 const QUEUES_REMOVAL = { ...records(), steps: steps('jump', 'book', 'queue'), risks: ['only-removals', 'stopped'] };
 const OTHER_UID = { guest: { pveIdentity: { uid: 'b' } }, grants: [{ pveIdentity: { uid: 'a' } }] };
@@ -44,7 +45,10 @@ test.each<Row>([
   ['tells approvers to check the new keys of a requester', REQUESTER, { preview: { dangers: [{ code: 'wrong-person' }] } }],
   ['does not where a requester only removes', { ...REQUESTER, ...REMOVALS }, { intent: without('isUnverified') }],
   ['does not name a guest that the asker may not see', { guest: 'hidden' }, { kind: 'conflict', why: 'There is more that you may not see: ask an admin to run this' }],
-  ['writes nothing into another guest with the same number', { guest: { mac: 'BC:24:11:99:99:99' } }, refused('conflict', 'its number was given again')],
+  ['writes nothing into another guest with the same number', { guest: NEW_MAC, users: [] }, refused('conflict', 'its number was given again')],
+  ['knows its guest by the marks after a new MAC address', { guest: NEW_MAC }, { steps: steps('keys', 'jump', 'book'), step: { 'keys 103 alice-hub': { call: { args: NEW_MAC } } } }],
+  ['queues the removal where such a guest is stopped', { guest: { ...STOPPED.guest, ...NEW_MAC } }, QUEUES_REMOVAL],
+  ['adds nothing where such a guest cannot be read', { guest: NEW_MAC, nodes: { users: silent } }, QUEUES_REMOVAL],
   ['takes a VM with that number for no granted container', { guest: { type: 'qemu' } }, refused('conflict', 'CT 103 robotoff is gone')],
   ['only removes keys from a guest whose uid has changed', OTHER_UID, ONLY_REMOVES],
   ['only removes keys from a privileged container that the node keeps closed', { guest: { unprivileged: false }, nodes: opening() }, ONLY_REMOVES],
@@ -72,7 +76,8 @@ const ONLY_DEQUEUES = { steps: ['queue'], intent: { moot: has('none of these key
 test.each<Row>([
   ['takes out the key that is no longer recorded', {}, { steps: ['keys', 'queue'], intent: { diff: [has(keyOf('old').fingerprint)] } }],
   ['leaves the keys that somebody added by hand', { users: [account({ keys: [GRANTED_KEY, key('old')] })] }, ONLY_DEQUEUES],
-  ['writes nothing into another guest with the same number', { guest: { mac: 'BC:24:11:99:99:99' } }, ONLY_DEQUEUES],
+  ['writes nothing into another guest with the same number', { guest: NEW_MAC, users: [] }, ONLY_DEQUEUES],
+  ['takes it out after a new MAC address', { guest: NEW_MAC }, { steps: ['keys', 'queue'], step: { keys: { call: { args: NEW_MAC } } } }],
   ['writes no keys of access that has ended', { grants: [{ until: granted().from }] }, ONLY_DEQUEUES],
   ['is not taken from another cluster', { records: [queueEntry('keys', granted({ cluster: 'lab' }))] }, refused('not-found', 'Nothing of alice waits')],
   ['is not taken from a queued grant', { records: [queueEntry('grant', granted())] }, refused('not-found', 'Nothing of alice waits')],

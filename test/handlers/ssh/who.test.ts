@@ -31,8 +31,11 @@ test('ssh who tells an account as it was granted, without a mark', async () => {
 });
 
 test('ssh who marks keys that were added by hand, and all else that is not as it was granted', async () => {
-  const there = accessGranted({ identity: 'BC:24:11:FF:FF:FF', until: '20261115T120000Z' });
-  there.kept.push(queueEntry('revoke', granted()), grantEntry(granted({ user: 'ghost' })));
+  const there = accessGranted({ until: '20261115T120000Z' });
+  there.kept.push(
+    queueEntry('revoke', granted()),
+    grantEntry(granted({ user: 'ghost', identity: 'BC:24:11:FF:FF:FF' })),
+  );
   there.users[103] = [
     user('alice-hub', {
       locked: false,

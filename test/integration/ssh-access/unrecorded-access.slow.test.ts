@@ -93,3 +93,17 @@ test('if the older store lacks their link too, a removal names the account, and 
   await does(world, /ssh revoke person:\S+ vmid:\d+ cluster:\w+/.exec(card)![0]);
   expect(keysOf(world, 117, 'vera-hub')).toBe('');
 });
+
+test('a revoke deletes the account of a forgotten grant with the key that its holder has added', async () => {
+  const world = await openTestWorld({ ssh: true, automations: [] });
+  await does(world, 'ssh grant @oscar 104');
+  const startFromCopy = await copyStoreOf(world);
+  await does(world, 'ssh grant @oscar 110 sudo:yes');
+  const inside = (path: string) => join(world.simulator.files(110), path);
+  appendFileSync(inside('home/oscar-hub/.ssh/authorized_keys'), `${ed25519('added')} laptop\n`);
+  await startFromCopy();
+  await world.alice.clicks('Allow changes');
+
+  await does(world, 'ssh revoke @oscar 110');
+  expect(readFileSync(inside('etc/passwd'), 'utf8')).not.toContain('oscar-hub');
+});

@@ -55,3 +55,19 @@ test.each<[string, Parameters<typeof buttonsAfter>, boolean]>([
 ])('the offer to remove somebody who has left %s', async (_name, scenario, stays) => {
   expect(await buttonsAfter(...scenario)).toEqual(stays ? ['person remove'] : []);
 });
+
+const ERP = { vmid: 200, label: 'VM 200 erp', person: GONE, login: 'dana', fingerprints: [] };
+
+// biome-ignore format: this is a table
+test.each<[string, boolean, boolean, string | undefined]>([
+  ['who has left', true, false, 'No longer in Slack: slack:U9 still has root in a VM'],
+  ['who was removed', false, true, 'Removed from Bascule: slack:U9 still has root in a VM'],
+  ['who is still there', false, false, undefined],
+])('the owner of a VM %s has this alert, also without a grant or a role', async (_name, hasLeft, isRemoved, title) => {
+  const config = { people: {}, roles: {}, everyone: 'viewer' } as const;
+  const people = new People(config as never, []);
+  people.removed.has = () => isRemoved;
+  const chats = [{ platform: 'slack', hasLeft: async () => hasLeft }];
+  const parts = { config, people, chats, ownedVms: [ERP], kept: { entries: async () => [] }, clock: { now: () => 0 } };
+  expect((await examinePeople(parts as never)).map(({ alert }) => alert?.title)).toEqual([title]);
+});

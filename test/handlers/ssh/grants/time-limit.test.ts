@@ -28,7 +28,8 @@ test.each<Row>([
   ['extends an earlier end', { grants: [{ until: stampIn(28_800) }] }, USUAL],
   ['keeps access with no end', NO_END, { title: has('with no end'), risks: ['no-expiry'] }],
   ['adds no sudo for longer than the config allows', { ...NO_END, typed: { sudo: 'yes' } }, refused('bad-input', 'new sudo')],
-  ['takes no end from another guest of that number', { grants: [{ until: IN_A_WEEK, identity: 'BC:24:11:00:09:99' }] }, USUAL],
+  ['takes no end from another guest of that number', { grants: [{ until: IN_A_WEEK, identity: 'BC:24:11:00:09:99' }], users: [] }, USUAL],
+  ['keeps a later end after a new MAC address', { grants: [{ until: IN_A_WEEK, identity: 'BC:24:11:00:09:99' }] }, { intent: { until: IN_A_WEEK } }],
   ['takes no end from access that is being removed', queuedRemoval(), USUAL],
 ])('a second grant %s', (_name, ...row) =>
   expectSshPlan('ssh grant', ...row, { ...HAS_ACCESS, grants: [{ until: IN_A_WEEK }], config: { lease: 28_800 } }),

@@ -1,4 +1,8 @@
 import { expect, test } from 'vitest';
+import { keyDrift } from '../../../../handlers/schedules/key-drift.ts';
+import { HOUR } from '../../../integration/ssh-access/ssh-access.ts';
+import { PEOPLE } from '../../../support/fakes/bot-world.ts';
+import { ed25519 } from '../../../support/platforms/github-keys.ts';
 import { endOfRun } from '../../guest/end-of-run.ts';
 import { approve, openWithVmSources } from './vm-world.ts';
 
@@ -16,4 +20,34 @@ test.each([
   expect(await approve(world, `vm create builder ${option}`)).toContain(`${ciuser} gets permanent root access`);
   await endOfRun(world);
   expect(world.guest(202)?.config).toMatchObject({ ciuser, sshkeys: expect.stringContaining('ssh-ed25519') });
+});
+
+test('an owner’s deleted key is posted, and the alert about their leaving names the VM until it is marked as done', async () => {
+  const world = await openWithVmSources({ watch: true, automations: [keyDrift] });
+  await approve(world, 'vm create builder person:@nina');
+  await endOfRun(world);
+  world.github.change('nina-hub', ed25519('new'));
+  world.clock.passes(HOUR);
+  await world.runs('key-drift');
+  await world.oscar.reads('Deleted GitHub key STILL works', 'VM 202 builder', 'Cloud-Init');
+
+  const openAlerts = async () => {
+    await world.bot.selfMonitor.pass();
+    await world.bot.incidents.tick();
+    const open = await world.store.incidents({ states: ['open'] });
+    return open.filter(({ key }) => key.includes('access of nina'));
+  };
+  world.slack.world.users.get(PEOPLE.nina.slack)!.deleted = true;
+  const [alert] = await openAlerts();
+  await world.oscar.reads('No longer in Slack', 'VM 202 builder', 'Cloud-Init');
+  await world.oscar.says('person remove nina');
+  await world.alice.clicks('Approve', 'Remove all access');
+  await world.becomes('done', 'person remove');
+  expect(await openAlerts()).toMatchObject([{ id: alert?.id }]);
+  await world.oscar.reads('still has root in a VM', 'Mark as done');
+
+  await world.oscar.says(`alert silence id:${alert?.id} reason:"account and keys removed"`);
+  await world.oscar.runsIt();
+  await world.becomes('done', 'alert silence');
+  expect([await openAlerts(), await openAlerts()]).toEqual([[], []]);
 });

@@ -9,7 +9,7 @@ import type { World, WorldOptions } from '../../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { endOfRun } from '../../guest/end-of-run.ts';
 
-interface Site extends Pick<WorldOptions, 'pve' | 'ssh'> {
+interface Site extends Pick<WorldOptions, 'pve' | 'ssh' | 'watch' | 'automations'> {
   readonly ct?: object;
   readonly vm?: object;
   readonly change?: (spec: WorldSpec) => WorldSpec;
@@ -21,8 +21,10 @@ export async function openWithVmSources({
   ct,
   vm,
   change = (spec) => spec,
+  ...more
 }: Site = {}) {
   return openTestWorld({
+    ...more,
     pve,
     ssh,
     github: true,

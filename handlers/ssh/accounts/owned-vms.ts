@@ -1,0 +1,53 @@
+import { isDeepStrictEqual } from 'node:util';
+import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
+import type { Guest } from '../../../src/core/cluster/cluster.ts';
+import type { GuestSettings } from '../../../src/core/cluster/guest-settings.ts';
+import type { ScheduleContext } from '../../../src/core/commands/schedule.ts';
+import { unlessFailed } from '../../../src/core/failure.ts';
+import { OWNED_VMS_MEMORY, type OwnedVm, type OwnedVms, ownedVmsSchema } from '../../../src/core/people/owned-vms.ts';
+import { sshKeyFingerprint } from '../../../src/core/people/ssh-key-fingerprint.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
+import { readCloudInitKeys, readVmOwnerNote } from '../../vm/create/owner.ts';
+
+/** Keeps the memory of which VMs have an owner. Only a VM's config says so, and a large site has thousands. */
+
+/** Of the VMs that had no owner, a round reads about so many again, since a number may be given to a new VM. */
+const READ_AGAIN = 20;
+const ROUND_MS = toMs(30 * MINUTE);
+
+export function vmsToRead(vms: readonly Guest[], others: readonly number[], now: number): readonly Guest[] {
+  const turns = Math.ceil(others.length / READ_AGAIN);
+  const resting = new Set(others.filter((_, index) => index % turns !== Math.floor(now / ROUND_MS) % turns));
+  return vms.filter(({ vmid, status }) => status !== 'unknown' && !resting.has(vmid));
+}
+
+export function toOwnedVm(vm: Guest, settings: GuestSettings): OwnedVm | undefined {
+  const owner = readVmOwnerNote(settings.get('description')?.now ?? '');
+  if (!owner) return undefined;
+  const blobs = [...readCloudInitKeys(settings).matchAll(/(AAAA\S+) bascule:/g)].map(([, blob = '']) => blob);
+  const fingerprints = [...new Set(blobs)].map((blob) => sshKeyFingerprint(Buffer.from(blob, 'base64')));
+  return { vmid: vm.vmid, label: guestLabel(vm), person: owner.id, login: owner.login, fingerprints };
+}
+
+/** What cannot be read stays as it was remembered. */
+export async function refreshOwnedVms(context: ScheduleContext): Promise<OwnedVms> {
+  const { clock, reader } = context;
+  const before = (await context.recall(ownedVmsSchema, OWNED_VMS_MEMORY)) ?? { owned: [], others: [], told: [] };
+  const vms = (await unlessFailed(() => reader.guests()))?.filter(({ type }) => type === 'qemu');
+  if (!vms) return before;
+  const known = new Map<number, OwnedVm | undefined>(before.others.map((vmid) => [vmid, undefined]));
+  for (const vm of before.owned) known.set(vm.vmid, vm);
+  await mapWithLimit(vmsToRead(vms, before.others, clock.now()), async (vm) => {
+    const settings = await unlessFailed(() => reader.settings(vm));
+    if (settings) known.set(vm.vmid, toOwnedVm(vm, settings));
+  });
+  const vmids = vms
+    .map(({ vmid }) => vmid)
+    .filter((vmid) => known.has(vmid))
+    .sort((a, b) => a - b);
+  const owned = vmids.flatMap((vmid) => known.get(vmid) ?? []);
+  const after = { owned, others: vmids.filter((vmid) => !known.get(vmid)), told: before.told };
+  if (!isDeepStrictEqual(after, before)) await context.remember(after, OWNED_VMS_MEMORY);
+  return after;
+}
