@@ -1,5 +1,4 @@
 import type { Observation, TestCopy } from '../../core/alerts/news.ts';
-import type { VzdumpLog } from '../../core/pve/vzdump-log.ts';
 import { pathWithoutQuery } from './read-answers.ts';
 
 /** The copy of a backup test is no guest of the site, so no detector sees it until its test has ended. */
@@ -19,14 +18,4 @@ export function withoutTestCopies(copies: readonly TestCopy[] | undefined, obser
   const isCopy = (row?: { vmid?: unknown; node?: unknown }) =>
     present.some(({ vmid, node }) => Number(row?.vmid) === vmid && (row?.node ?? node) === node);
   return { ...observation, data: data.filter((row) => !isCopy(row)) };
-}
-
-/** A run that has only failed on a copy, which was locked or gone by then, has worked. */
-export function runWithoutCopies(log: VzdumpLog, exit: string, copies: readonly TestCopy[], isLogWhole: boolean) {
-  const guests = log.guests.filter(({ vmid }) => !copies.some((copy) => copy.vmid === vmid));
-  if (guests.length === log.guests.length) return { log, exit };
-  const hasCopyFailed = log.guests.some((guest) => guest.result === 'failed' && !guests.includes(guest));
-  const areOthersWell = log.errors.length === 0 && guests.every(({ result, after }) => result === 'ok' && !after);
-  const hasWorked = exit === 'job errors' && isLogWhole && hasCopyFailed && areOthersWell;
-  return { log: { ...log, guests }, exit: hasWorked ? 'OK' : exit };
 }

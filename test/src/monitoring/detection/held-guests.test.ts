@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Observation } from '../../../../src/core/alerts/news.ts';
-import type { GuestBackup } from '../../../../src/core/pve/vzdump-log.ts';
-import { withHeldGuests, withoutHeldGuests } from '../../../../src/monitoring/detection/held-guests.ts';
+import { withHeldGuests } from '../../../../src/monitoring/detection/held-guests.ts';
 import { blankWorldMemory } from '../../../../src/monitoring/detection/world.ts';
 
 const KNOWN = { vmid: 101, type: 'qemu', name: 'erp', node: 'pve2', status: 'unknown', pool: 'prod' } as const;
@@ -20,22 +19,4 @@ test.each([
   const world = { ...blankWorldMemory(), guests: { 101: { ...KNOWN, tags: ['a', 'b'] } }, held: { 101: { node: 'pve2', releasedAt } } };
   const answer = { endpoint: '/cluster/resources', data: [NODE, ...rows] } as Observation;
   expect(withHeldGuests(world, answer).data).toEqual(expected ? [NODE, expected] : [NODE]);
-});
-
-const backup = (vmid: number, error?: string) => ({ vmid, result: error ? 'failed' : 'ok', error }) as GuestBackup;
-const MISSING = backup(101, "unable to find VM '101'");
-const START = 100;
-
-// biome-ignore format: this is a table
-test.each([
-  ['a job that has missed only a held guest has succeeded', [backup(100), MISSING], undefined, { vmids: [100], exit: 'OK' }],
-  ['also where the restore had locked it', [backup(100), backup(101, 'CT is locked (create)')], undefined, { vmids: [100], exit: 'OK' }],
-  ['also where the restore ended during the job', [backup(100), MISSING], START + 1, { vmids: [100], exit: 'OK' }],
-  ['a run of nothing else is no news', [MISSING], undefined, undefined],
-  ['the failure of another guest stays', [backup(100, 'no space'), MISSING], undefined, { vmids: [100], exit: 'job errors' }],
-  ['another failure of the held guest stays', [backup(101, 'no space')], undefined, { vmids: [101], exit: 'job errors' }],
-  ['a guest that is missing after its restore fails the job', [MISSING], START - 1, { vmids: [101], exit: 'job errors' }],
-])('%s', (_, guests, releasedAt, expected) => {
-  const left = withoutHeldGuests({ guests, errors: [] }, 'job errors', START, { held: { 101: { node: 'pve2', releasedAt } } });
-  expect(left && { vmids: left.log.guests.map(({ vmid }) => vmid), exit: left.exit }).toEqual(expected);
 });

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import type { GuestBackup } from '../../../../src/core/pve/vzdump-log.ts';
-import { runWithoutCopies, withoutTestCopies } from '../../../../src/monitoring/detection/test-copies.ts';
+import { withoutTestCopies } from '../../../../src/monitoring/detection/test-copies.ts';
 
 const copy = { vmid: 101, node: 'pve', from: 100 };
 
@@ -15,17 +14,4 @@ test.each([
   const data = [100, 101].map((vmid) => ({ vmid, node: 'pve' }));
   const seen = withoutTestCopies([known], { cluster: 'off', at: 200, via: 'pve', endpoint, status: 200, data });
   expect(seen.data).toEqual(listed.map((vmid) => ({ vmid, node: 'pve' })));
-});
-
-// biome-ignore format: this is a table
-test.each<[string, GuestBackup['result'][], string, boolean, string]>([
-  ['has worked if only the copy failed', ['ok', 'failed'], 'job errors', true, 'OK'],
-  ['has failed if a guest failed too', ['failed', 'failed'], 'job errors', true, 'job errors'],
-  ['or if a part of its log is unread', ['ok', 'failed'], 'job errors', false, 'job errors'],
-  ['or for another cause than the copy', ['ok', 'ok'], 'job errors', true, 'job errors'],
-  ['or if it was stopped', ['ok', 'failed'], 'interrupted by signal', true, 'interrupted by signal'],
-])('a job that meets a copy %s', (_, results, exit, isWhole, judged) => {
-  const guests = results.map((result, index) => ({ vmid: 100 + index, result, bytes: null, archive: null }));
-  const log = { guests, pruned: 0, warnings: [], protected: false, errors: [] };
-  expect(runWithoutCopies(log, exit, [copy], isWhole)).toMatchObject({ exit: judged, log: { guests: [{ vmid: 100 }] } });
 });
