@@ -15,6 +15,7 @@ import { isRiskAbove } from '../core/changes/risk.ts';
 import { isProductionTag } from '../core/cluster/guests.ts';
 import type { PolicyCircumstances, PolicyJudge, PolicyNeed, PolicyVerdict } from '../core/people/policy.ts';
 import { type RequestRecord, requesterReason, type Vote } from '../core/plans/request.ts';
+import type { OutageIntent, OwnNumberIntent } from '../core/plans/shared-intents.ts';
 import { cardTextAsString } from '../core/text/card-text.ts';
 import { sayOnce } from '../core/text/say-once.ts';
 import { describeLabelChanges } from './plan-facts/label-changes.ts';
@@ -44,14 +45,17 @@ interface Judging {
 const MAX_APPROVALS = 9;
 
 /** To keep lost changes after an outage, policies/team.cedar asks only for one's own confirmation. */
-const keepsLostChanges = ({ plan, partOf: whole = plan }: JudgedRequest): boolean =>
-  whole.command === 'replication keep' && !Reflect.get(whole.intent, 'isWithoutOutage');
+function keepsLostChanges({ plan, partOf: whole = plan }: JudgedRequest): boolean {
+  const { isWithoutOutage }: OutageIntent = whole.intent;
+  return whole.command === 'replication keep' && !isWithoutOutage;
+}
 
 const isForSeveralGuests = ({ plan, partOf: whole = plan }: JudgedRequest): boolean => (whole.members?.length ?? 1) > 1;
 
-/** The intent of a restore has `replaces` over an existing guest, and `back` for a destroyed one. */
-const restoresUnderOwnNumber = ({ plan, partOf: whole = plan }: JudgedRequest): boolean =>
-  ['replaces', 'back'].some((key) => Reflect.get(whole.intent, key) === true);
+function restoresUnderOwnNumber({ plan, partOf: whole = plan }: JudgedRequest): boolean {
+  const { replaces, back }: OwnNumberIntent = whole.intent;
+  return replaces === true || back === true;
+}
 
 /** Asks the policies about every aspect of a plan, with the votes that count. */
 export function judgePlan(request: JudgedRequest, votes: readonly Vote[], judging: Judging): PolicyVerdict {

@@ -1,3 +1,5 @@
+import type { OwnNumberIntent } from '../../../src/core/plans/shared-intents.ts';
+
 /** People rely on these values when they approve a restore. Keys that plans of earlier versions lack are optional. */
 
 export type BaseRestoreIntent = {
@@ -37,10 +39,8 @@ export type CopyIntent = BaseRestoreIntent & {
 };
 
 export type InPlaceIntent = BaseRestoreIntent &
-  OldCopiesIntent & {
-    /** With `replaces` it is restored over the guest, and with `back` under the vmid of one that was destroyed. */
-    readonly replaces?: boolean;
-    readonly back?: boolean;
+  OldCopiesIntent &
+  OwnNumberIntent & {
     /** The guest runs, so the plan begins with its shutdown. */
     readonly shutsDown?: true;
     /** The backup names an ISO image that the node lacks, so the VM is not started. */
