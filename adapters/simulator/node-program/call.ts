@@ -15,6 +15,7 @@ export interface RestoreRecord {
   readonly overwrite: boolean;
   readonly stamp: string;
   readonly hideCopy?: boolean | undefined;
+  readonly asLog?: boolean | undefined;
   /** The overwritten version was kept under another name. */
   readonly kept: boolean;
   /** The kept version had this mode before it was restricted to root. */

@@ -31,8 +31,9 @@ export function fileRestorePreview(plan: Plan<FileRestoreIntent>): PlanPreview {
   if (replaces) details.unshift(placement, NEEDS_RESTART);
   details.push(`An undo is possible for 24 hours, as long as the guest stays on ${node}.`);
   const lines = replaces ? [] : [placement, ...readerLines(intent)];
-  if (intent.log)
+  if (intent.log && inPlace)
     lines.push(`SQLite's log ${intent.log.path} is restored with it, both or neither. Stop the program first.`);
+  else if (intent.log) lines.push(`SQLite's log ${intent.log.path} is copied with it, both or neither.`);
   const isFromArchive = intent.guid === undefined;
   // An archive cannot carry all that a snapshot has, and people must see that loss before they approve.
   if (isFromArchive) lines.push(`${intent.keeps}.`);
@@ -57,7 +58,11 @@ export function fileRestoreResult(plan: Plan<FileRestoreIntent>, run: RunRecord)
   const warnings = [...warningLines(intent), ...logs.map(({ says }) => says)];
   const lines = [...warnings];
   if (names && !intent.inPlace) lines.push(`The restored version is at ${names.restored}`, ...readerLines(intent));
-  if (intent.log) lines.push(`SQLite's log ${intent.log.path} was restored with it.`);
+  if (intent.log && intent.inPlace) lines.push(`SQLite's log ${intent.log.path} was restored with it.`);
+  else if (intent.log && names)
+    lines.push(
+      `SQLite's log is at ${names.restored}${intent.log.path.slice(intent.path.length)}. Move or rename both together.`,
+    );
   if (intent.hidesCopies && (intent.replaces || !intent.inPlace)) lines.push(HIDDEN_COPY);
   lines.push(...loadedCopyWarnings(plan));
   if (intent.replaces) lines.push(NEEDS_RESTART);

@@ -1,4 +1,4 @@
-import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, onTestFinished, test } from 'vitest';
 import { everything, OLD, openRestoreRequests } from '../files-world.ts';
@@ -71,6 +71,17 @@ test.for(['a current log', 'none'])(
     expect(existsSync(live(`${DATABASE}-wal`))).toBe(log !== 'none');
   },
 );
+
+test('a saved copy has all its rows, since its log lies where SQLite looks for it', async () => {
+  const { world, live, restore, ends } = await openKilledProgram();
+  const { id } = await restore(DATABASE, 'overwrite:no');
+  await world.oscar.runsIt(id);
+  await ends(id);
+  const [copy] = readdirSync(live(FOLDER)).filter((name) => /restored-\w+$/.test(name));
+  const reader = new DatabaseSync(live(`${FOLDER}/${copy}`));
+  onTestFinished(() => reader.close());
+  expect(reader.prepare('SELECT id FROM orders').all()).toHaveLength(1000);
+});
 
 test('if the log fails after the database was replaced, the database is put back', async () => {
   const { world, live, saved, restore, rows } = await openKilledProgram();

@@ -63,9 +63,32 @@ test.each<[string, Scenario]>([
   expect(await stepsOf(scenario)).toEqual(BOTH);
 });
 
+test.each([
+  ['no', true],
+  ['yes', undefined],
+])(
+  'with overwrite:%s, the log completes its database, under the name at which SQLite finds it',
+  async (overwrite, asLog) => {
+    const { risks, steps } = await planRestore(logIn(['old'], { typed: { overwrite } }));
+    const ofSteps = steps.map(({ call, secures }) => [secures, (call as NodeCall<'file.restore'>).args.asLog]);
+    expect(ofSteps).toEqual([
+      [undefined, undefined],
+      [true, asLog],
+    ]);
+    expect(risks.map(({ code }) => code)).not.toContain('database-log');
+  },
+);
+
+const withoutLogCopies = async ({ args }: NodeCall) =>
+  'asLog' in args ? fail('refused', { what: '', why: 'its program is too old', next: '' }) : null;
+
 test.each<[string, Scenario, string]>([
   ['a current log', logIn(['live'], { typed: { overwrite: 'no' } }), `${PATH}-wal lies beside it now`],
-  ['the log that it would lack', logIn(['old'], { typed: { overwrite: 'no' } }), SAVED],
+  [
+    'a log that its node cannot copy',
+    logIn(['old'], { typed: { overwrite: 'no' }, nodes: { dryRun: withoutLogCopies } }),
+    SAVED,
+  ],
 ])('the plan of a copy names %s, and offers the folder', async (_, scenario, says) => {
   expect(await dangerOf(scenario)).toMatchObject({
     says: expect.stringContaining(says),

@@ -53,6 +53,7 @@ describe('on a node that has a twin', () => {
     ['a replaced file', 'shop', { overwrite: true, hideCopy: true }, {}, { kept: `/etc/on/.shop.before-restore-${STAMP}` }, '.shop'],
     ['a saved copy', 'shop', { overwrite: false, hideCopy: true }, {}, { restored: `/etc/on/.shop.restored-${STAMP}` }, '.shop'],
     ['a name that has a dot already', '.shop', { overwrite: false, hideCopy: true }, {}, { restored: `/etc/on/.shop.restored-${STAMP}` }, '.shop'],
+    ['the copy of a log', 'db-wal', { overwrite: false, hideCopy: true, asLog: true }, {}, { restored: `/etc/on/.db.restored-${STAMP}-wal` }, '.db-wal'],
     ['an undo alone', 'shop', { overwrite: true }, { hideUndone: true }, { kept: `/etc/on/shop.before-restore-${STAMP}` }, '.shop'],
     ['nothing unasked', 'shop', { overwrite: true }, {}, { kept: `/etc/on/shop.before-restore-${STAMP}` }, 'shop'],
   ])('the dot that hides a copy is given for %s, and the undo finds the copy', async (_name, name, how, undoing, names, aside) => {

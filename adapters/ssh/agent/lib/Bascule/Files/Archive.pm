@@ -176,7 +176,7 @@ sub file_unpack {
     must_have_room($place, $args->{bytes}, $what);
     my %record = (vmid => $args->{vmid}, run => $args->{run}, from => $args->{from}, overwrite => $args->{overwrite}, stamp => $args->{stamp}, state => 'begun', at => time,
         dataset => $place->{dataset}{dataset}, volume => $place->{volume}, point => MIME::Base64::encode_base64($place->{point}, ''), target => MIME::Base64::encode_base64($names->{target}, ''), kept => $keep);
-    $record{hideCopy} = 1 if $args->{hideCopy};
+    $record{$_} = 1 for grep { $args->{$_} } qw(hideCopy asLog);
     write_record($args->{vmid}, $args->{run}, \%record);
     return unpack_steps($access, $names, $new, $keep) if $DRY_RUN;
     my $result = unpack_archive($args, $access, $names, $new, $keep);
@@ -216,7 +216,7 @@ $VERB{'file.pack'} = {
 };
 $VERB{'file.unpack'} = {
     args => { vmid => [\&a_vmid, 1], run => [\&an_id, 1], path => [\&a_path, 0], pathBase64 => [\&a_path64, 0], from => [\&a_version, 1], overwrite => [\&a_flag, 1],
-        stamp => [\&a_stamp, 1], bytes => [\&a_length, 1], sha256 => [\&a_sha256, 1], keepOwner => [\&a_flag, 0], hideCopy => [\&a_flag, 0] },
+        stamp => [\&a_stamp, 1], bytes => [\&a_length, 1], sha256 => [\&a_sha256, 1], keepOwner => [\&a_flag, 0], hideCopy => [\&a_flag, 0], asLog => [\&a_flag, 0] },
     changes => 'vmid', run => \&file_unpack, probe => \&file_unpack_probe, archive => 1,
 };
 

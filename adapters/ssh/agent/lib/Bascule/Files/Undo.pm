@@ -37,7 +37,7 @@ sub recorded_restore {
     ($path) = $path =~ /\A(.*)\z/xs;
     my $place = place_of({ vmid => $args->{vmid}, path => $path });
     fault('changed', 'nothing was undone', 'the path is on another volume than the restore was made on', 'check it inside the container') if !is_place_of_record($place, $record);
-    return ($record, $place, names_of($place, { %{$args}{qw(run hideUndone)}, %{$record}{qw(stamp hideCopy)} }));
+    return ($record, $place, names_of($place, { %{$args}{qw(run hideUndone)}, %{$record}{qw(stamp hideCopy asLog)} }));
 }
 
 sub restored_name {

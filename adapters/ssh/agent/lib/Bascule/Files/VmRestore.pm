@@ -214,7 +214,7 @@ sub vm_file_unpack {
     my %record = (%{$args}{qw(vmid run from overwrite stamp)}, %{$file}{qw(sha256 uid gid mode)},
         state => 'begun', at => time, dataset => 'vm', volume => 'vm', point => '', kept => $old ? 1 : 0,
         target => MIME::Base64::encode_base64($place->{relative}, ''));
-    $record{hideCopy} = 1 if $args->{hideCopy};
+    $record{$_} = 1 for grep { $args->{$_} } qw(hideCopy asLog);
     @record{qw(kept_ino kept_uid kept_mode)} = @{$old}{qw(ino uid mode)} if $old;
     write_record($args->{vmid}, $args->{run}, \%record);
     clean_in_vm($place) if $seen->{temporary};
