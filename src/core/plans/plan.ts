@@ -277,7 +277,10 @@ export interface PlannedStep<E extends Effect = Effect> {
    * are not: after a lost answer, when a later result is unknown, and after a long absence of the bot.
    */
   readonly temporary?: true;
-  /** The step makes harmless what an earlier one has made, so it also begins after a long absence of the bot. */
+  /**
+   * The step completes the one before it, or makes that harmless. So it also begins after a long absence of the bot, and
+   * both wait for a connection that has broken. It is not part of the fingerprint.
+   */
   readonly secures?: true;
   /**
    * Others may want the state of this temporary step too. If it is there already, the step is left out. It is then not

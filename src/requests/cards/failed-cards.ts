@@ -25,6 +25,8 @@ interface Aftermath {
   readonly isUntouched: boolean;
   /** Some step that does not depend on the others has begun and was not undone. */
   readonly keepsIndependentSteps: boolean;
+  /** A recovery has not given its guest back, whatever else it has undone. */
+  readonly keepsGuest: boolean;
   readonly isUndone: boolean;
   /** What the steps said that were undone as a whole. */
   readonly undoneSteps: readonly string[];
@@ -113,6 +115,7 @@ function aftermathOf(
   stillThere: readonly string[],
 ): Aftermath {
   const notUndone = steps.filter(({ state }) => state !== 'pending' && state !== 'undone').map(({ name }) => name);
+  const done = steps.filter(({ ours, state }) => state === 'done' && ours).map(({ name }) => name);
   return {
     isClosed:
       audit.some(({ body }) => body['isUnknown']) ||
@@ -121,6 +124,7 @@ function aftermathOf(
     keepsIndependentSteps:
       plan.steps.some(({ alone, name }) => alone && notUndone.includes(name)) ||
       (hasStages(plan) && steps.some(({ state }) => state === 'done')),
+    keepsGuest: plan.recovery !== undefined && plan.steps.some(({ name, undo }) => undo?.length && done.includes(name)),
     isUndone: steps.some((step) => step.state === 'undone' || (step.state === 'done' && isUndoStep(step))),
     undoneSteps: steps.filter(({ state }) => state === 'undone').map(({ says }) => says),
     stillThere,
@@ -131,7 +135,7 @@ function resultInWords(aftermath: Aftermath, isStopped: boolean): string {
   if (aftermath.isClosed) return 'Closed, result unknown';
   const ended = isStopped ? 'Stopped' : 'FAILED';
   if (aftermath.isUntouched) return `${ended}, nothing changed`;
-  if (aftermath.stillThere.length > 0) return `${ended}, partly done`;
+  if (aftermath.stillThere.length > 0 || aftermath.keepsGuest) return `${ended}, partly done`;
   if (aftermath.keepsIndependentSteps) return `${ended} in part`;
   if (aftermath.isUndone) return `${ended}, undone`;
   return ended;
@@ -144,7 +148,7 @@ function aftermathLines(aftermath: Aftermath): readonly string[] {
     const undone = aftermath.undoneSteps.length > 0 ? [`Undone: ${aftermath.undoneSteps.join('; ')}`] : [];
     return [...undone, 'Still there:', ...aftermath.stillThere];
   }
-  if (aftermath.isUntouched || aftermath.isUndone) return [];
+  if (aftermath.isUntouched || aftermath.isUndone || aftermath.keepsGuest) return [];
   if (aftermath.keepsIndependentSteps) return ['The finished steps were not undone.'];
   return ['There is nothing to clean up.'];
 }

@@ -79,6 +79,12 @@ export class FailedNode {
     return members?.some(({ name, online }) => name === node && online) ?? false;
   }
 
+  /** Whether the cluster answers, and has lost that node. */
+  async isMissing(node: string): Promise<boolean> {
+    const members = await unlessFailed(() => this.#connection.reader().nodes());
+    return members?.some(({ name, online }) => name === node && !online) ?? false;
+  }
+
   /** No step begins or ends during a long restore, so the journal would make a short restart look like a long absence. */
   saveSilence(node: string): Promise<void> {
     const { clock, store } = this.#context.parts;

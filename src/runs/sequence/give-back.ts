@@ -4,11 +4,13 @@ import type { GuestLocation } from '../../core/cluster/guest-lookup.ts';
 import { unlessFailed } from '../../core/failure.ts';
 import { startAtHomeStep, stopRestoreStep } from '../../core/operations/guest/recovery-calls.ts';
 import type { MemberPlan } from '../../core/plans/members.ts';
+import { guestLabel } from '../../core/pve/guest-label.ts';
 import { cardText, cardTextAsString, commandText } from '../../core/text/card-text.ts';
 import { throwIfInterrupted } from '../abort-signal.ts';
+import { awaitLine } from '../steps/broken-line.ts';
 import type { RunContext, RunJournal } from '../steps/journal.ts';
 import { RunUndo } from '../undo/undo.ts';
-import { isRestored, restoreOf, startOf, takeOverOf } from './joint-recovery.ts';
+import { isRestored, newPlaceOf, restoreOf, startOf, takeOverOf } from './joint-recovery.ts';
 
 /** The undo row of a step that is kept for a call of recovery-calls.ts. */
 const RECOVERY_CALL_INDEX = 8;
@@ -39,17 +41,37 @@ export class GivingBack {
     await this.#journal.perform(rowNumber, `undo:${restore.name}:stop`, stop.says, { ...stop, undoes: true });
   }
 
-  /** Resolves lines about what is still there. */
-  async giveBack(member: MemberPlan): Promise<readonly string[]> {
+  /** Resolves lines about what is still there. With `isNodeBack`, the guest's own disks can be used again. */
+  async giveBack(member: MemberPlan, isNodeBack = false): Promise<readonly string[]> {
     const journal = this.#journal;
     const restore = isRestored(member) ? journal.row(restoreOf(member)) : undefined;
-    // After a long absence people may use a guest that is whole. One without a config would be lost to its node.
+    const takeOver = member.plan.steps[takeOverOf(member) - member.first];
+    const isTakenOver = journal.row(takeOverOf(member))?.state === 'done';
+    if (takeOver && isTakenOver && isRestored(member)) await awaitLine(takeOver, this.#context);
     const isIncomplete = isRestored(member) && restore?.state !== 'done';
-    const undoing = new RunUndo(isIncomplete ? { ...this.#context, cutOff: undefined } : this.#context, journal);
+    const inUse = isTakenOver && !isIncomplete ? await this.#whyInUse(member) : undefined;
+    if (inUse !== undefined) return [inUse];
+    // After a long absence, a guest that is whole is of more use where it is than on a node that is still off.
+    const cutOff = isIncomplete || isNodeBack ? undefined : this.#context.cutOff;
+    const undoing = new RunUndo({ ...this.#context, cutOff }, journal);
     const left = await undoing.undoAll(journal.stepsOf(member));
     if (restore?.state === 'in-doubt' && this.isGivenBack(member))
       await journal.write({ ...restore, state: 'failed' }, 'result');
     return left;
+  }
+
+  /** People may have started a guest that has waited long for its start. Its own disks then lack what it has written. */
+  async #whyInUse(member: MemberPlan): Promise<string | undefined> {
+    const { cutOff, guestLookup, request } = this.#context;
+    const place = newPlaceOf(member);
+    const mayHaveWaited = cutOff !== undefined || isRestored(member);
+    if (!place || !mayHaveWaited || this.#journal.row(startOf(member))?.sent) return undefined;
+    const stays = `${guestLabel({ ...place, name: member.plan.target.name })} stays on ${place.node}`;
+    const found = await unlessFailed(async () => ({
+      start: await guestLookup.lastStart(place, request.startedAt ?? 0),
+    }));
+    if (!found) return `${stays}, since it could not be checked whether it has run there`;
+    return found.start === undefined ? undefined : `${stays}, since it has run there`;
   }
 
   isGivenBack({ first, plan }: MemberPlan): boolean {

@@ -1,4 +1,5 @@
 import { type Clock, hasElapsed } from '../../core/clock.ts';
+import type { GuestLocation } from '../../core/cluster/guest-lookup.ts';
 import { isRestoreOfRecovery } from '../../core/operations/guest/recovery-calls.ts';
 import type { MemberPlan } from '../../core/plans/members.ts';
 import { isNodeCall, type PlannedStep } from '../../core/plans/plan.ts';
@@ -55,7 +56,22 @@ export const takeOverOf = ({ first, plan }: MemberPlan): number =>
 
 export const restoreOf = ({ first, plan }: MemberPlan): number => first + plan.steps.findIndex(isRestoreOfRecovery);
 
+/** The number behind a guest's restore and the steps that complete it. */
+export function afterRecordsOf(member: MemberPlan): number {
+  let n = restoreOf(member) + 1;
+  while (member.plan.steps[n - member.first]?.secures) n += 1;
+  return n;
+}
+
 export const isRestored = ({ plan }: MemberPlan): boolean => plan.steps.some(isRestoreOfRecovery);
+
+/** Where the guest is restored or started. */
+export function newPlaceOf({ plan }: MemberPlan): GuestLocation | undefined {
+  const [probe] = plan.steps.flatMap(({ probe }) =>
+    probe.kind === 'guest-restored' || probe.kind === 'guest-running' ? probe : [],
+  );
+  return probe && { node: probe.node, type: probe.type, vmid: probe.vmid };
+}
 
 /** Proxmox starts guests of one order together too, and those without an order last (pve-manager 9.2, source). */
 export const startOrderOf = ({ plan }: MemberPlan): number => plan.recovery?.startOrder ?? Number.MAX_SAFE_INTEGER;

@@ -2,11 +2,13 @@ import { Failed } from '../../core/failure.ts';
 import { type MemberPlan, membersOfPlan } from '../../core/plans/members.ts';
 import { isNodeCall, type OffNode } from '../../core/plans/plan.ts';
 import { throwIfInterrupted } from '../abort-signal.ts';
+import { awaitLine } from '../steps/broken-line.ts';
 import type { RunContext, RunJournal } from '../steps/journal.ts';
 import { STOPPED_ON_REQUEST } from '../undo/undo.ts';
 import type { FailedNode } from './failed-node.ts';
 import { GivingBack } from './give-back.ts';
 import {
+  afterRecordsOf,
   endOf,
   findGivenUpStep,
   groupsToStart,
@@ -22,7 +24,7 @@ import {
 import type { EndRun, StepPerformer } from './run-course.ts';
 
 const WATCH_PAUSE_MS = 5000;
-/** A restore may have taken an hour, so a node that does not answer for a minute is no reason to give its guest back. */
+/** A broken connection is waited for without end. These tries are for any other check that has no result. */
 const TRIES_OF_LAST_CHECK = 12;
 
 /**
@@ -67,11 +69,11 @@ export class RecoveryTurns {
       if (endRun) return endRun;
     }
     const restored = this.#members.filter(isRestored);
-    if (restored.length === 0 || !this.off) return undefined;
+    if (restored.length === 0) return undefined;
     // The last check of a joint plan has asked the node only for the guests that need no restore.
     const isUnasked = groups.length === 0 && this.#context.request.plan.members && this.#journal.rows.length === 0;
     const danger = isUnasked && (await this.#node.whyMayBeOn(this.off, false));
-    return danger ? this.#steps.stop(`no guest was started: ${danger}`) : this.#restoreAll(restored, this.off.node);
+    return danger ? this.#steps.stop(`no guest was started: ${danger}`) : this.#restoreAll(restored);
   }
 
   /** A failure ends a recovery of one guest like any other run. */
@@ -87,21 +89,24 @@ export class RecoveryTurns {
   /** Gives back each guest that the run has begun with and not started. Resolves lines about what is still there. */
   async giveBackUnstarted(): Promise<readonly string[]> {
     const left: string[] = [];
-    for (const member of this.#members)
-      if (isHalfWay(member, this.#journal) && !this.isGivenUp(member))
-        left.push(...(await this.#givingBack.giveBack(member)));
+    const unstarted = this.#members.filter((member) => isHalfWay(member, this.#journal) && !this.isGivenUp(member));
+    const isNodeBack = this.#context.cutOff !== undefined && (await this.#isNodeBack());
+    for (const member of unstarted) left.push(...(await this.#givingBack.giveBack(member, isNodeBack)));
     return [...new Set(left)];
   }
 
   /** If their node is back, it has booted without the guests that were given back. Resolves lines about those that stay down. */
   async startAtHome(): Promise<readonly string[]> {
     const back = this.#members.filter((member) => this.#givingBack.isGivenBack(member));
-    if (back.length === 0 || this.#context.cutOff || !this.off) return [];
-    if (!(await this.#node.isMember(this.off.node))) return [];
+    if (back.length === 0 || !(await this.#isNodeBack())) return [];
     const left: string[] = [];
     for (const member of back.sort((a, b) => startOrderOf(a) - startOrderOf(b)))
       left.push(...(await this.#givingBack.startAtHome(member)));
     return left;
+  }
+
+  async #isNodeBack(): Promise<boolean> {
+    return this.off !== undefined && this.#node.isMember(this.off.node);
   }
 
   /** No guest of a group starts until the node program has found the failed node, and all their addresses, silent. */
@@ -142,11 +147,11 @@ export class RecoveryTurns {
     return endRun;
   }
 
-  async #restoreAll(members: readonly MemberPlan[], node: string): Promise<EndRun | undefined> {
-    await this.#node.loadSilence(node);
+  async #restoreAll(members: readonly MemberPlan[]): Promise<EndRun | undefined> {
+    if (this.off) await this.#node.loadSilence(this.off.node);
     const isOver = new AbortController();
     const restoring = this.#restoreInTurn(members).finally(() => isOver.abort());
-    await allEnded([restoring, this.#watch(members, node, isOver.signal)]);
+    await allEnded([restoring, this.#watch(members, isOver.signal)]);
     // A node that returns after the last start changes nothing.
     const isCutShort = members.some((member) => this.#journal.row(endOf(member) - 1)?.state !== 'done');
     return isCutShort ? (this.#halt ?? this.#ending) : undefined;
@@ -184,11 +189,19 @@ export class RecoveryTurns {
   /** A config is set aside only now, so that a node which returns earlier boots the guest with all its data. */
   async #restore(member: MemberPlan): Promise<void> {
     if (!this.#journal.hasBegun(takeOverOf(member)) && !this.isGivenUp(member)) {
+      const isLater = this.#members.some((other) => isRestored(other) && this.#journal.row(restoreOf(other))?.endedAt);
+      if (isLater) await this.#awaitLine(member);
       const danger = await this.#node.whyMayBeOn(this.off, this.#node.unattendedSeconds === undefined);
       if (danger) this.#ending ??= this.#noFurtherGuest(danger);
       if (this.#ending ?? this.#halt) return this.#followBegunSteps(member);
     }
     this.#noteEnd(member, await this.#perform(member, restoreOf(member) + 1));
+  }
+
+  /** The take-over needs both the API and SSH, so its connection is all that the guest's other steps need. */
+  async #awaitLine(member: MemberPlan): Promise<void> {
+    const take = this.#context.request.plan.steps[takeOverOf(member)];
+    if (take) await awaitLine(take, this.#context, () => this.#halt !== undefined);
   }
 
   /** A step that an earlier process has left open must end before its guest can be given back. */
@@ -201,9 +214,15 @@ export class RecoveryTurns {
     const start = startOf(member);
     if (!this.#journal.hasBegun(start)) {
       if (this.#journal.row(restoreOf(member))?.state !== 'done') return;
-      if (this.#halt) return this.#followBegunSteps(member);
-      const endRun = await this.#perform(member, start);
+      // A guest that stays restored needs its records, whatever becomes of the run.
+      const recorded = afterRecordsOf(member);
+      let endRun = await this.#perform(member, recorded);
+      if (!endRun && recorded < start && !this.#halt) {
+        await this.#awaitLine(member);
+        endRun = await this.#perform(member, start);
+      }
       if (endRun) return this.#noteEnd(member, endRun);
+      if (this.#halt) return this.#followBegunSteps(member);
       if (start === endOf(member) || this.isGivenUp(member)) return;
       await this.#checkBeforeStart(member);
       if (this.#halt) return;
@@ -218,37 +237,42 @@ export class RecoveryTurns {
     else this.#halt ??= endRun;
   }
 
-  /** The pings before the restore are old by now. A start whose check gets no answer is refused. */
+  /** The pings before the restore are old by now. No guest starts until its check has an answer. */
   async #checkBeforeStart(member: MemberPlan): Promise<void> {
     const { parts, request, signal } = this.#context;
     const [take, start] = [takeOverOf(member), startOf(member)].map((n) => request.plan.steps[n]);
-    if (!take || !isNodeCall(take.call) || !start || !this.off) throw new Error(`${member.plan.title} is no restore`);
-    for (let tries = 1; ; tries += 1) {
+    if (!take || !isNodeCall(take.call) || !start) throw new Error(`${member.plan.title} is no restore`);
+    // The guest's own node runs, and has set the config aside itself.
+    if (!this.off) return this.#awaitLine(member);
+    for (let tries = 0; ; ) {
       const pings = this.#node.nodes.dryRun(take.call).then(() => undefined, failureOf);
       const [isSilent, refusal] = await Promise.all([this.#node.look(this.off.node, true), pings]);
       throwIfInterrupted(signal);
       const sign = this.#node.whyStopped ?? (refusal?.failure.kind === 'conflict' ? refusal.why : undefined);
       if (sign) this.#halt ??= this.#steps.stop(`${start.says}: not done, ${sign}`, 'check');
       if (this.#halt || (isSilent && !refusal)) return;
-      if (tries === TRIES_OF_LAST_CHECK) {
-        const why = refusal?.why ?? 'the cluster does not answer';
-        const note = `whether ${this.off.node} is still off cannot be checked: ${why}`;
-        return this.#journal.refuse(startOf(member), start, note);
-      }
+      const why = refusal?.why ?? 'the cluster does not answer';
+      const isUnanswered = refusal === undefined || refusal.failure.kind === 'unavailable';
+      if (!isUnanswered || (await this.#node.isMissing(take.call.node))) tries += 1;
+      const note = `whether ${this.off.node} is still off cannot be checked: ${why}`;
+      if (tries === TRIES_OF_LAST_CHECK) return this.#journal.refuse(startOf(member), start, note);
+      await parts.side.changed(request.id, `waiting: ${note}`);
       await parts.clock.wait(WATCH_PAUSE_MS, signal);
     }
   }
 
   /** Restores take long. A node that returns meanwhile has newer data, so they are stopped, as they are by a cancel. */
-  async #watch(members: readonly MemberPlan[], node: string, isOver: AbortSignal): Promise<void> {
+  async #watch(members: readonly MemberPlan[], isOver: AbortSignal): Promise<void> {
     const { parts, request, signal } = this.#context;
+    const node = this.off?.node;
     const ends = AbortSignal.any([signal, isOver]);
     const ended = new Promise<false>((resolve) => ends.addEventListener('abort', () => resolve(false)));
     while (!ends.aborted) {
       if (await parts.store.stopAsked(request.id)) this.#halt ??= this.#steps.stop(STOPPED_ON_REQUEST, 'person');
-      const isSilent = !this.#halt && !ends.aborted && (await Promise.race([this.#node.look(node), ended]));
+      const isWatched = node !== undefined && !this.#halt && !ends.aborted;
+      const isSilent = isWatched && (await Promise.race([this.#node.look(node), ended]));
       if (ends.aborted) return;
-      if (isSilent && !this.#ending) await this.#node.saveSilence(node);
+      if (isWatched && isSilent && !this.#ending) await this.#node.saveSilence(node);
       const { whyStopped } = this.#node;
       if (whyStopped) this.#halt ??= this.#steps.stop(whyStopped, 'check');
       if (this.#halt) await allEnded(members.map((member) => this.#givingBack.stopRestore(member)));

@@ -110,7 +110,7 @@ export class RunJournal {
   /** Sends the call, or goes on with it where an earlier process has left it. */
   async perform(n: number, name: string, says: string, work: StepWork): Promise<StoredStep> {
     const stored = this.row(n);
-    const allowedWork: StepWork = this.#context.cutOff ? { ...work, repeat: 'never' } : work;
+    const allowedWork: StepWork = this.#context.cutOff && !work.secures ? { ...work, repeat: 'never' } : work;
     const { signal } = this.#context;
     const { lost } = work;
     const planned = this.#request.plan.steps[n];

@@ -55,7 +55,10 @@ export class LostAnswer {
       const isUnfinished = seen.state === 'absent' || seen.again === true;
       absentInARow = isUnfinished ? absentInARow + 1 : 0;
       if (seen.isFinal) break;
-      if (seen.state === 'unknown') continue;
+      if (seen.state === 'unknown') {
+        await step.work.awaitLine?.();
+        continue;
+      }
       if (!isUnfinished) return this.continueFrom(seen, reason);
       if (absentInARow < ABSENT_PROBES_NEEDED) continue;
       if (seen.neverBegan) return step.end('failed', `${seen.evidence}\n${reason}. ${NOT_SENT_TWICE}`);

@@ -111,7 +111,7 @@ async function follow(world: World, line: string) {
       // Restores take no time here, so the bot could not stop one that does not fit.
       if (plan.risks.some(({ code }) => code === 'may-not-fit') && !/overwrite/.test(line)) {
         await alice.clicks(CANCEL_REQUEST, card);
-        await endOf(world, command);
+        await world.becomes('withdrawn');
         return { pressed, refusal: WARNED, card };
       }
       const buttons = labels(card);

@@ -27,7 +27,8 @@ export function reattachDiskStep(vm: GuestRef, { key, line }: { key: string; lin
     says: `Attaching ${key} to ${guestLabel(vm)} again`,
     call: configCall(vm, { [key]: asLiteralText(line) }),
     probe,
-    repeat: 'never',
+    repeat: 'refused',
+    secures: true,
     settle: { probe, seconds: 20 },
     stays: `${key} is attached again.`,
   };

@@ -174,6 +174,20 @@ test.each([
   await world.oscar.reads(why, 'belongs to pve2 as before');
 });
 
+test('if the node returns while the bot is away for hours, a restored guest goes back to its own disks', async () => {
+  const world = await loseNodeWith([ct(102)]);
+  world.simulator.onTask({ type: 'vzrestore' }, { slowMs: 60_000, stage: 'unpacking' });
+  await approve(world, `recover 102 ${SAW}`);
+  await expect.poll(() => restores(world), { timeout: 30_000 }).toHaveLength(1);
+  await world.restart(async () => {
+    for (const clock of [world.tasks, world.clock]) clock.passes(3 * 3_600_000);
+    await world.simulator.plug('pve2');
+  });
+  expect(await endOfRun(world)).toBe('failed');
+  expect(runningOn(world, 'pve2')).toEqual([102]);
+  await world.oscar.reads('runs on pve2 again, from its own disks');
+});
+
 test('without SSH, the card gives the line for root and then the restore', async () => {
   const world = await loseNodeWith([vm(101), ct(102), vm(103)], { ssh: false });
   await world.alice.says('recover pve2');

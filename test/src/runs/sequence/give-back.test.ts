@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
+import { startStep } from '../../../../src/core/operations/guest/power.ts';
 import { setAsideSteps } from '../../../../src/core/operations/guest/set-aside.ts';
 import type { ApiCall, PlannedStep } from '../../../../src/core/plans/plan.ts';
 import type { StoredStep } from '../../../../src/core/store/store.ts';
 import { GivingBack } from '../../../../src/runs/sequence/give-back.ts';
 import { setAside } from '../../../support/commands/set-aside.ts';
-import { CT, journalOf, requestOf, row, sees } from '../scripted.ts';
+import { CT, failed, inTurn, journalOf, requestOf, row, sees } from '../scripted.ts';
 
 type State = StoredStep['state'];
 
@@ -16,16 +17,28 @@ const RESTORE: PlannedStep<ApiCall> = {
 };
 const AWAY = 'the bot was away';
 
+interface Later {
+  readonly isNodeBack?: boolean;
+  /** The task of a start on the new node. */
+  readonly start?: string | Error;
+}
+
 /** The guest was taken over. Without a `restore`, it has a replica. */
-async function giveBack(restore: State | undefined, cutOff: string | undefined) {
-  const request = requestOf(restore ? [TAKE_OVER, RESTORE] : [TAKE_OVER]);
+async function giveBack(
+  restore: State | undefined,
+  cutOff: string | undefined,
+  { isNodeBack = false, start }: Later = {},
+) {
+  const request = requestOf(restore ? [TAKE_OVER, RESTORE] : [TAKE_OVER, startStep(CT)]);
   const rows = [row(0, { name: TAKE_OVER.name }), ...(restore ? [row(1, { name: 'restore', state: restore })] : [])];
   const writer = { send: async () => ({}), probe: async () => sees('absent') };
   const sameGuest = { objectionToRepeatOrUndo: async () => undefined };
-  const { context, journal } = await journalOf(request, rows, { writer, sameGuest, cutOff });
+  const guestLookup = { lastStart: inTurn([start]) };
+  const { context, journal } = await journalOf(request, rows, { writer, sameGuest, guestLookup, cutOff });
+  Object.assign(context.parts, { clusters: new Map() });
   const member = { first: 0, plan: request.plan };
   const giving = new GivingBack(context, journal);
-  const left = await giving.giveBack(member);
+  const left = await giving.giveBack(member, isNodeBack);
   return { isGivenBack: giving.isGivenBack(member), restore: journal.row(1)?.state, left: left.join('\n') };
 }
 
@@ -41,4 +54,19 @@ test.each<[string, State | undefined, string | undefined, boolean, State | undef
 ])('when a recovery ends early, %s', async (_name, before, cutOff, isGivenBack, restore) => {
   const left = isGivenBack ? '' : expect.stringContaining(`not done, since ${AWAY}`);
   expect(await giveBack(before, cutOff)).toEqual({ isGivenBack, restore, left });
+});
+
+// biome-ignore format: this is a table
+test.each<[string, State | undefined, string | undefined, Later, string]>([
+  ['a restored guest goes back to a node that has returned during an absence', 'done', AWAY, { isNodeBack: true }, ''],
+  ['so does a guest with a replica', undefined, AWAY, { isNodeBack: true }, ''],
+  ['one that somebody has started meanwhile stays', 'done', AWAY, { isNodeBack: true, start: 'UPID' }, 'stays on ovh1, since it has run there'],
+  ['also with a replica', undefined, AWAY, { isNodeBack: true, start: 'UPID' }, 'since it has run there'],
+  ['also without an absence', 'done', undefined, { start: 'UPID' }, 'since it has run there'],
+  ['one whose tasks cannot be read stays', 'done', AWAY, { isNodeBack: true, start: failed('silent') }, 'could not be checked'],
+  ['one whose restore has failed cannot have run', 'failed', AWAY, { start: failed('silent') }, ''],
+  ['a replica that was taken over seconds ago is not looked at', undefined, undefined, { start: failed('silent') }, ''],
+])('%s', async (_name, before, cutOff, later, line) => {
+  const left = line === '' ? '' : expect.stringContaining(line);
+  expect(await giveBack(before, cutOff, later)).toMatchObject({ isGivenBack: line === '', left });
 });
