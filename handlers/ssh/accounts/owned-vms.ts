@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
-import type { Guest } from '../../../src/core/cluster/cluster.ts';
-import type { GuestSettings } from '../../../src/core/cluster/guest-settings.ts';
+import type { ClusterReader, Guest } from '../../../src/core/cluster/cluster.ts';
 import type { ScheduleContext } from '../../../src/core/commands/schedule.ts';
 import { unlessFailed } from '../../../src/core/failure.ts';
 import { OWNED_VMS_MEMORY, type OwnedVm, type OwnedVms, ownedVmsSchema } from '../../../src/core/people/owned-vms.ts';
@@ -22,9 +21,10 @@ export function vmsToRead(vms: readonly Guest[], others: readonly number[], now:
   return vms.filter(({ vmid, status }) => status !== 'unknown' && !resting.has(vmid));
 }
 
-export function toOwnedVm(vm: Guest, settings: GuestSettings): OwnedVm | undefined {
-  const owner = readVmOwnerNote(settings.get('description')?.now ?? '');
+async function readOwnedVm(vm: Guest, reader: ClusterReader): Promise<OwnedVm | undefined> {
+  const owner = readVmOwnerNote((await reader.guestDetailFromConfig(vm)).description ?? '');
   if (!owner) return undefined;
+  const settings = await reader.settings(vm);
   const blobs = [...readCloudInitKeys(settings).matchAll(/(AAAA\S+) bascule:/g)].map(([, blob = '']) => blob);
   const fingerprints = [...new Set(blobs)].map((blob) => sshKeyFingerprint(Buffer.from(blob, 'base64')));
   return { vmid: vm.vmid, label: guestLabel(vm), person: owner.id, login: owner.login, fingerprints };
@@ -38,10 +38,10 @@ export async function refreshOwnedVms(context: ScheduleContext): Promise<OwnedVm
   if (!vms) return before;
   const known = new Map<number, OwnedVm | undefined>(before.others.map((vmid) => [vmid, undefined]));
   for (const vm of before.owned) known.set(vm.vmid, vm);
-  await mapWithLimit(vmsToRead(vms, before.others, clock.now()), async (vm) => {
-    const settings = await unlessFailed(() => reader.settings(vm));
-    if (settings) known.set(vm.vmid, toOwnedVm(vm, settings));
-  });
+  const due = vmsToRead(vms, before.others, clock.now());
+  // Without `vm create`, no VM gets an owner, so each is read only once.
+  const wanted = context.defaults.vm ? due : due.filter(({ vmid }) => !known.has(vmid) || known.get(vmid));
+  await mapWithLimit(wanted, (vm) => unlessFailed(async () => known.set(vm.vmid, await readOwnedVm(vm, reader))));
   const vmids = vms
     .map(({ vmid }) => vmid)
     .filter((vmid) => known.has(vmid))

@@ -28,6 +28,7 @@ test.each<[string, (keyof typeof ANSWERS)[], number, string[]?]>([
       clock: { now: () => 0 },
       reader: { guests: async () => [{ vmid: 200, type: 'qemu', status: 'unknown' }] },
       github: { keys: async () => ANSWERS[round] ?? fail('unavailable', { what: 'No keys', why: 'no answer', next: '' }) },
+      defaults: {},
       people: async () => [],
       recall: async () => memory,
       remember: async (value: typeof memory) => { memory = value; },

@@ -16,7 +16,7 @@ const OF_DANA = new Map([
 const unread = () => fail('unavailable', { what: 'Not read', why: 'no answer', next: '' });
 
 // biome-ignore format: this is a table
-test.each<[string, object[], Guest[] | undefined, Map<string, object> | undefined, object[]]>([
+test.each<[string, object[], Guest[] | undefined, Map<string, { now: string }> | undefined, object[]]>([
   ['is found with the keys that the bot put there', [], [vm(200)], OF_DANA, [OWNED]],
   ['is no container', [], [vm(200, { type: 'lxc' })], OF_DANA, []],
   ['is forgotten with the line in its notes', [OWNED], [vm(200)], new Map(), []],
@@ -28,7 +28,12 @@ test.each<[string, object[], Guest[] | undefined, Map<string, object> | undefine
   let memory = { owned, others: [], told: [] };
   await refreshOwnedVms({
     clock: { now: () => 0 },
-    reader: { guests: async () => guests ?? unread(), settings: async () => settings ?? unread() },
+    defaults: {},
+    reader: {
+      guests: async () => guests ?? unread(),
+      guestDetailFromConfig: async () => ({ description: (settings ?? unread()).get('description')?.now }),
+      settings: async () => settings,
+    },
     recall: async () => memory,
     remember: async (value: typeof memory) => { memory = value; },
   } as never);

@@ -24,9 +24,9 @@ test.each([
 
 test('an owner’s deleted key is posted, and the alert about their leaving names the VM until it is marked as done', async () => {
   const world = await openWithVmSources({ watch: true, automations: [keyDrift] });
-  await approve(world, 'vm create builder person:@nina');
+  await approve(world, 'vm create builder person:@alice');
   await endOfRun(world);
-  world.github.change('nina-hub', ed25519('new'));
+  world.github.change('alice-hub', ed25519('new'));
   world.clock.passes(HOUR);
   await world.runs('key-drift');
   await world.oscar.reads('Deleted GitHub key STILL works', 'VM 202 builder', 'Cloud-Init');
@@ -35,13 +35,13 @@ test('an owner’s deleted key is posted, and the alert about their leaving name
     await world.bot.selfMonitor.pass();
     await world.bot.incidents.tick();
     const open = await world.store.incidents({ states: ['open'] });
-    return open.filter(({ key }) => key.includes('access of nina'));
+    return open.filter(({ key }) => key.includes('access of alice'));
   };
-  world.slack.world.users.get(PEOPLE.nina.slack)!.deleted = true;
+  world.slack.world.users.get(PEOPLE.alice.slack)!.deleted = true;
   const [alert] = await openAlerts();
   await world.oscar.reads('No longer in Slack', 'VM 202 builder', 'Cloud-Init');
-  await world.oscar.says('person remove nina');
-  await world.alice.clicks('Approve', 'Remove all access');
+  await world.oscar.says('person remove alice');
+  await world.nina.clicks('Approve', 'remove all access: alice');
   await world.becomes('done', 'person remove');
   expect(await openAlerts()).toMatchObject([{ id: alert?.id }]);
   await world.oscar.reads('still has root in a VM', 'Mark as done');
