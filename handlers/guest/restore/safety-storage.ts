@@ -1,6 +1,7 @@
 import { isOwnBackup } from '../../../src/core/backups/backup-owner.ts';
 import { describeLostChunks, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import type { Backup, BackupJob, GuestDetail, Storage, Volume } from '../../../src/core/cluster/cluster.ts';
+import { readStorageServers, serverOfStorage } from '../../../src/core/cluster/storage-servers.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, throwRefusal } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
@@ -48,10 +49,11 @@ const SPARE_STAYS_FREE = 1 / 5;
 export async function chooseSafetyStorage(request: SafetyRequest, context: PlanContext): Promise<SafetyStorage> {
   const { guest, disks, source, jobs, approved, orElse = RESTORE_A_COPY } = request;
   const { everything, reader } = context;
-  const [storages, { backups }, withLostChunks = []] = await Promise.all([
+  const [storages, { backups }, withLostChunks = [], servers] = await Promise.all([
     everything.storages(guest.node),
     readGuestBackups(reader, guest),
     everything.storagesWithLostChunks?.(),
+    readStorageServers(everything),
   ]);
   const enabledFirst = jobs.toSorted((a, b) => Number(b.enabled) - Number(a.enabled));
   const usual = [...enabledFirst, ...(source ? [source] : backups.filter(isOwnBackup))].map(({ storage }) => storage);
@@ -69,7 +71,10 @@ export async function chooseSafetyStorage(request: SafetyRequest, context: PlanC
   for (const storage of soundFirst) {
     if (unreadOn && (await mayShareDatastore(storage, unreadOn, context))) continue;
     try {
-      const why = await whyNotEncrypted(storage, { backups, jobs }, context);
+      const isServedByGuest = serverOfStorage(servers, storage.id)?.guest?.vmid === guest.vmid;
+      const why = isServedByGuest
+        ? `The guest serves ${storage.id}, which is away while it is shut down`
+        : await whyNotEncrypted(storage, { backups, jobs }, context);
       if (why) throwRefusal('conflict', { why, next: orElse });
       if (unreadOn || !usual.includes(storage.id)) await assertIsSpare(storage, request, context);
       return {

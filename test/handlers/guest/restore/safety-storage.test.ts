@@ -38,6 +38,12 @@ const places = (settings: Record<string, string>, more = {}) => {
 };
 const secondServer = (settings: Record<string, string>, total = 1000 * GIB) =>
   all(spare({ type: 'pbs', total, free: total }), places(settings));
+const usbServedBy = (vmid: number) =>
+  answering({
+    storageServers: async () => [
+      { storage: 'usb', host: 'nas', node: 'ovh1', guest: { vmid, type: 'lxc', name: 'nas', status: 'running' } },
+    ],
+  });
 const withoutRight =
   (right: string): Given =>
   ({ world }) => {
@@ -65,6 +71,8 @@ test.each<[string, string | RegExp, ...Given[]]>([
   ['beside a verified backup', 'backups', onServer, spare(), source({ verified: 'ok' })],
   ['beside a tested backup', 'backups', onServer, spare(), source({ readAt: 1 })],
   ['away from an unread backup', 'usb', onServer, spare()],
+  ['not to a storage that the guest serves', /The guest serves usb/, onServer, spare(), usbServedBy(110)],
+  ['to one that another guest serves', 'usb', onServer, spare(), usbServedBy(103)],
   ['where just a fifth stays free', 'usb', onServer, spare({ free: 208 * GIB })],
   ['nowhere if less stays free', /no verification or test.*less than a fifth of usb/, onServer, spare({ free: 207 * GIB })],
   ['nowhere if the room is unknown', /room on usb is unknown/, onServer, spare({ free: undefined })],
