@@ -13,6 +13,7 @@ import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { formatBytes } from '../../src/core/text/format.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { bytesToCopy } from '../guest/disk-contents.ts';
+import { orCopyInProxmox } from '../guest/placement/disk-copies.ts';
 import { refusalTitleFor } from './changes/guests.ts';
 import { asHaRemoval } from './failover-ends.ts';
 
@@ -100,13 +101,15 @@ function bytesNeededFor(change: Arrival, guest: GuestDetail, old: Volume | undef
   return change.kind === 'add-disk' ? change.bytes : old && bytesToCopy(guest, old);
 }
 
-function assertRoom({ bytes, guest }: ArrivingDisk, { free, id }: Storage, node: string): void {
+function assertRoom({ bytes, guest, kind }: ArrivingDisk, storage: Storage, node: string): void {
+  const { free, id } = storage;
   if (bytes === undefined || free === undefined || bytes <= free) return;
   let why = `${formatBytes(bytes)} do not fit: ${formatBytes(free)} free on ${id} of ${node}`;
   if (node !== guest.node) why += ', where it is replicated to';
+  const orByHand = kind === 'move-disk' && guest.type === 'qemu' ? orCopyInProxmox(storage, 'move') : '';
   throwRefusal('conflict', {
     why,
-    next: cardText`free space there: ${asCode(`{root}storage space node:${node} storage:${id}`)}`,
+    next: cardText`free space there: ${asCode(`{root}storage space node:${node} storage:${id}`)}${orByHand}`,
   });
 }
 

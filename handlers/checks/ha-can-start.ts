@@ -5,10 +5,12 @@ import type { CardText } from '../../src/core/chat/card.ts';
 import type { GuestDetail } from '../../src/core/cluster/cluster.ts';
 import { throwRefusal } from '../../src/core/failure.ts';
 import { haSid, type NodePreference } from '../../src/core/ha/ha.ts';
-import { ANY_NODE, mayHaveOldDisks, STARTS_WITH_OLD_DATA } from '../../src/core/ha/survival.ts';
+import { ANY_NODE, type Lack, mayHaveOldDisks, STARTS_WITH_OLD_DATA } from '../../src/core/ha/survival.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { allInSlices } from '../../src/core/waiting/slices.ts';
+import { arrivingRestarted } from '../guest/placement/arrival.ts';
+import { checkCanRunOn } from '../guest/placement/can-run.ts';
 import {
   type FailoverFacts,
   isSamePreference,
@@ -93,13 +95,21 @@ function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts): void {
     others.find(({ node, lacks }) => lacks?.kind === 'disk' && isUp(node)) ??
     others[0];
   if (!nearest?.lacks) return;
-  const lack = nearest.lacks;
+  // No replica helps a guest that its node's folder or device ties there.
+  const tie = findTieToNode(guest, nearest.node, facts);
+  const lack: Lack = tie ? { ...tie, kind: 'tie' } : nearest.lacks;
   const refuse = (next: CardText) =>
     throwRefusal('conflict', { why: `The guest can run only on ${guest.node}: ${lack.why}`, next });
   if (lack.kind !== 'disk' || lack.next) refuse(lack.next ?? 'leave it without HA, or give another node what it lacks');
   if (lack.pending) refuse(waitForFirstCopy(lack.pending));
   if (lack.paused) refuse(adviceToEnableJob(lack.paused, nearest.node));
   refuse(cardText`replicate it first: ${commandText('replication add', { vmid: guest.vmid, target: nearest.node })}`);
+}
+
+function findTieToNode(guest: GuestDetail, other: string, facts: FailoverFacts) {
+  const node = facts.nodes.find(({ name }) => name === other);
+  const arriving = { ...arrivingRestarted(guest, false), mappedOn: facts.mappedOn };
+  return node && checkCanRunOn(arriving, node, facts).against.find(({ code }) => /^(mount|device):/.test(code));
 }
 
 function failoverDangers(guest: GuestDetail, home: NodePreference, facts: FailoverFacts): readonly PlanDanger[] {

@@ -15,6 +15,7 @@ import { type DisksOnNode, readDisksOnNode } from '../guest/disks-on-node.ts';
 import { readSnapshotStorages } from '../guest/snapshots.ts';
 import { defineOption, quoteTyped } from '../options/define.ts';
 import { guestOption, optional } from '../options/index.ts';
+import { explainImpossibleSnapshot } from './impossible.ts';
 import { planSnapshotDeletion } from './on-node/missing-snapshots.ts';
 import {
   findSnapshotWork,
@@ -71,6 +72,10 @@ async function plan(
   const only = wanted === undefined ? undefined : await reader.findGuest(wanted);
   const guests = only ? [only] : await reader.guests();
   const work = await findSnapshotWork(guests, { ...context, spared: keep ?? [] });
+  if (only && work.guests.length === 0 && work.skipped.some(({ isImpossible }) => isImpossible)) {
+    const [detail, storages] = await Promise.all([reader.guestDetail(only), reader.storages(only.node)]);
+    fail('conflict', { what: REFUSAL, ...explainImpossibleSnapshot(detail, storages) });
+  }
   if (work.guests.length === 0) refuseNothingToDo(work, only && guestLabel(only));
   const steps = (await Promise.all(work.guests.map((one) => stepsOf(one, context)))).flat();
   const created = work.guests.reduce((sum, { make }) => sum + make.length, 0);

@@ -1,5 +1,6 @@
 import type { ClusterReader, GuestDetail, Storage, Volume } from '../../../src/core/cluster/cluster.ts';
 import { volumeLabel } from '../../../src/core/pve/guest-label.ts';
+import { hasTrait } from '../../../src/core/pve/storage-types.ts';
 import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
@@ -23,6 +24,8 @@ export interface CopyTarget {
    * has no such question, since Proxmox moves no linked clone on local storage.
    */
   readonly hasBaseOf?: (disk: Volume) => boolean | undefined;
+  /** The disks move, and count with their whole size. */
+  readonly isMove?: true;
 }
 
 export function judgeDiskCopies(disks: readonly DiskToCopy[], target: CopyTarget): PlacementVerdict {
@@ -65,7 +68,11 @@ function judgeLinkedClone(disk: Volume, { node, hasBaseOf }: CopyTarget): Placem
   );
 }
 
-function judgeRoom(storage: string, disks: readonly DiskToCopy[], { node, storages }: CopyTarget): PlacementVerdict {
+function judgeRoom(
+  storage: string,
+  disks: readonly DiskToCopy[],
+  { isMove, node, storages }: CopyTarget,
+): PlacementVerdict {
   const there = storages.find(({ id, active }) => id === storage && active);
   const needs = bytesOfCopies(disks);
   // A storage that is missing or not active is an obstacle of its own.
@@ -80,11 +87,20 @@ function judgeRoom(storage: string, disks: readonly DiskToCopy[], { node, storag
     return obstacleVerdict(
       `room:${storage}`,
       `The disks need ${formatBytes(atLeast)}, and ${room}`,
-      `free space on ${node}`,
+      `free space on ${node}${isMove ? orCopyInProxmox(there, 'move') : ''}`,
     );
   }
   const says = `The copy may not fit: the disks can hold ${formatBytes(needs)}, and ${room}. If that storage fills up, the guests on it stop working.`;
   return dangerVerdict('copy-may-not-fit', says);
+}
+
+/**
+ * The copy of a running VM's disk may be written at its whole size, and nothing would stop it before a thin storage is
+ * full. That of a stopped guest skips what is empty, but only a person can know how much that is.
+ */
+export function orCopyInProxmox({ type }: Pick<Storage, 'type'>, verb: 'move' | 'clone'): string {
+  if (hasTrait(type, 'thick')) return '';
+  return `. A thin disk counts with its whole size here: if its data fit, shut the guest down and ${verb} it in Proxmox`;
 }
 
 function judgeUnknownSizes(keys: readonly string[], node: string): PlacementVerdict {

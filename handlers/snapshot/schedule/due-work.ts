@@ -41,6 +41,8 @@ export interface SkippedSnapshotWork {
   readonly says: string;
   /** What stays the same while the problem does, where `says` has a count. */
   readonly subject?: string;
+  /** Proxmox can make no snapshot of its disks. */
+  readonly isImpossible?: true;
   /** The reason does not pass by itself, as a lock or an outage does. */
   readonly lasting: boolean;
   /** A snapshot is due, and waits only for other work on its guest. */
@@ -207,8 +209,9 @@ async function snapshotsToCreate(
   if (named.length === 0) return [];
   const canSnapshot = await attempt(() => reader.canSnapshot(guest));
   if ('value' in canSnapshot && canSnapshot.value) return named;
-  const why = 'failed' in canSnapshot ? canSnapshot.failed : 'one of its disks cannot be snapshotted';
-  skipped.push({ says: `${guestLabel(guest)}: no snapshot is possible, ${why}`, lasting: 'value' in canSnapshot });
+  const none = `${guestLabel(guest)}: no snapshot is possible`;
+  if ('failed' in canSnapshot) skipped.push({ says: `${none}, ${canSnapshot.failed}`, lasting: false });
+  else skipped.push({ says: `${none}, one of its disks cannot be snapshotted`, lasting: true, isImpossible: true });
   return [];
 }
 

@@ -98,3 +98,13 @@ test.each([
 ])('the check ha-can-start says %s', (_name, step, finds) =>
   expectFindings(haCanStartCheck, ha({ failback: true }), finds, mayUseNetworks, underHa(103), inContext(() => ({ previous: planWith({ steps: [step] }) }))),
 );
+
+test('the check ha-can-start advises no replica for a guest that a bind mount ties to its node', () =>
+  expectFindings(
+    haCanStartCheck,
+    add,
+    refused('conflict', 'mp0 is /mnt/photos of ovh1, which does not move along', 'shared=1'),
+    mayUseNetworks,
+    alone,
+    disks(103, { rootfs: 'local-zfs:subvol-103-disk-0', mp0: '/mnt/photos' }),
+  ));

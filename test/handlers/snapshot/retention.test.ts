@@ -66,6 +66,14 @@ describe('snapshot keep', () => {
     ]);
   });
 
+  test('asked for one guest that cannot be snapshotted, it names the disk and a way', async () => {
+    const world = withScheduledGuests(1);
+    world.guests[0] = { ...world.guests[0]!, volumes: [{ key: 'mp0', volid: '/mnt/photos', replicate: true }] };
+    world.unable = [300];
+    const { why, next } = await refusalOf('snapshot keep', { vmid: '300' }, world, { defaults: everyone });
+    expect([why, next]).toEqual([expect.stringContaining('mp0 (/mnt/photos)'), expect.stringContaining('backup run')]);
+  });
+
   test('what replication may need as its base stays, what a person made always does', async () => {
     const world = withScheduledGuests(1);
     const now = NOW / 1000;

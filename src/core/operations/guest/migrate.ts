@@ -120,9 +120,28 @@ async function probeGuestMoved(cluster: ProbedCluster, wanted: MoveProbe, trace:
   const judged = judgeMove(wanted, found, task);
   if (task && taskSucceeded(task.exit) && hasArrivedStopped(wanted, found))
     return explainStoppedArrival(cluster, judged, found, task);
+  const hasFailed = task !== undefined && !taskSucceeded(task.exit) && judged.state !== 'already';
+  const advice = hasFailed ? await adviseOnMissingScript(cluster, wanted, found, task) : undefined;
+  if (advice) return { ...judged, aftermath: advice };
   const hasStalled = (judged.state === 'absent' || judged.state === 'partial') && !judged.underWay;
   if (!hasStalled || !found.seen.ha?.managed) return judged;
   return { ...judged, ...(await whyHaGaveUp(cluster, wanted, found, trace)) };
+}
+
+/** The token may not list snippets, so only the failed start on the target shows that one is missing there. */
+async function adviseOnMissingScript(
+  cluster: ProbedCluster,
+  { node, target }: MoveProbe,
+  { spot }: FoundGuest,
+  task: OurTask,
+) {
+  const { cause = [], exit } = await cluster.taskEnd(task.upid, task.exit);
+  const [, volid] = /script '([\w.-]+:snippets\/[\w.+-]+)' does not exist/.exec([exit, ...cause].join('\n')) ?? [];
+  const then = spot.node === target ? 'start the guest' : 'ask again';
+  return (
+    volid &&
+    `Next: copy that file from ${node} to the same folder on ${target}, then ${then}. Its path: pvesm path ${volid}`
+  );
 }
 
 interface FoundGuest {

@@ -1,4 +1,4 @@
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
 import { guest, off } from '../../../../support/commands/scenario.ts';
 import {
   byTask,
@@ -84,3 +84,15 @@ test.each<GuardRow>([
   ['a migration refuses one that was started', offline, true, seen('running')],
   ['a migration takes one that was to run', { ...offline, running: true }, false, seen('running')],
 ])('the guard of %s', expectGuard);
+
+const lacksScript = migration(FAILED, { end: { cause: ["script 'local:snippets/hook.sh' does not exist"] } });
+const copyIt = (then: string) => ({
+  aftermath: expect.stringContaining(`from ovh1 to the same folder on ovh2, then ${then}`),
+});
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['has left it where it was', moved, { ...byTask('absent'), ...copyIt('ask again') }, lacksScript],
+  ['has left it stopped on the target', moved, { ...byTask('partial'), ...copyIt('start the guest') }, lacksScript, arrived, stopped],
+  ['has been made up for by somebody', moved, byTask('already'), lacksScript, arrived],
+])('a move that lacks a script on the target and %s', (_name, ...row) => expectProbeAnswer(...row));
