@@ -17,10 +17,11 @@ import type { Clock } from '../../../src/core/clock.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import type { Schedule } from '../../../src/core/commands/schedule.ts';
 import { makeLog } from '../../../src/core/log.ts';
-import type { RequestRecord } from '../../../src/core/plans/request.ts';
+import type { NewAuditEntry, RequestRecord } from '../../../src/core/plans/request.ts';
 import type { AuditSealer } from '../../../src/core/store/audit-chain.ts';
 import { outcomeCardKey } from '../../../src/messages/keys.ts';
 import { hasWaitedForOthers } from '../../../src/requests/end-notices.ts';
+import { collectRefusals, misfitAdviceInAudit } from '../oracles/option-advice.ts';
 import { unreadableLines } from '../oracles/suggested-lines.ts';
 import type { FakeDiscord } from '../platforms/discord.ts';
 import { type GithubPlatform, githubPlatform } from '../platforms/github.ts';
@@ -233,7 +234,8 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
     ...options.config,
   });
   const logged: string[] = [];
-  const parts: BotParts = { config, simulator, slack, logged, clock, standstill, options };
+  const refusals: NewAuditEntry[] = [];
+  const parts: BotParts = { config, simulator, slack, logged, refusals, clock, standstill, options };
   let open = await openBot(parts);
   // Its first round notes when each schedule is due. A test that turned the clock before that would skip a due time.
   open.bot.schedules.tick();
@@ -343,7 +345,10 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
       await simulator.close();
       rmSync(folder, { recursive: true, force: true });
       const cards = slack.world.messages.map(({ blocks, edits }) => [blocks, edits]);
-      const unreadable = unreadableLines(cards, await loadCommands(config));
+      const commands = await loadCommands(config);
+      const misfits = refusals.flatMap((refusal) => misfitAdviceInAudit(refusal, commands));
+      if (misfits.length > 0) throw new Error(misfits.join('\n'));
+      const unreadable = unreadableLines(cards, commands);
       if (unreadable.length > 0)
         throw new Error(`cards suggest lines that fail when copied:\n${unreadable.join('\n')}`);
     },
@@ -471,12 +476,13 @@ interface BotParts {
   readonly simulator: Simulator;
   readonly slack: FakeSlack;
   readonly logged: string[];
+  readonly refusals: NewAuditEntry[];
   readonly clock: Clock;
   readonly standstill: Standstill;
   readonly options: WorldOptions;
 }
 
-async function openBot({ config, simulator, slack, logged, clock, standstill, options }: BotParts) {
+async function openBot({ config, simulator, slack, logged, refusals, clock, standstill, options }: BotParts) {
   const log = makeLog('debug', { write: (line) => logged.push(line) });
   const chat = createSlack({
     botToken: slack.botToken,
@@ -491,6 +497,7 @@ async function openBot({ config, simulator, slack, logged, clock, standstill, op
     ...(options.pictures && { draw: async () => tinyPng }),
   });
   const store = await openStore(config.store, options.sealer && (() => options.sealer!));
+  collectRefusals(store, refusals);
   const clusters = Object.entries(config.clusters).map(([name, entry]) =>
     connectorFor([simulator])({
       name,

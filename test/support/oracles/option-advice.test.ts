@@ -11,6 +11,7 @@ test.each([
   ['leave from: out', ['from'], /^$/],
   ['add from:latest', [], /^$/],
   ['restore a copy: {root}ct restore vmid:102 overwrite:no', [], /^$/],
+  ['go on with {root}node update pve2,pve3 down:yes', [], /^$/],
   ['choose another node: ovh1', [], /^$/],
 ])('“%s” after ct recover with %j is judged as %s', (next, typed, expected) => {
   expect(misfitAdvice({ why: 'It cannot', next }, commandNamed('ct recover'), typed).join()).toMatch(expected);
