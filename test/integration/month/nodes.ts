@@ -1,3 +1,4 @@
+import { buffer } from 'node:stream/consumers';
 import type { Simulator } from '../../../adapters/simulator/index.ts';
 import { readNodeResult } from '../../../adapters/ssh/answer.ts';
 import { fail } from '../../../src/core/failure.ts';
@@ -5,14 +6,14 @@ import type { NodeProgramInfo, NodeProgramTransport } from '../../../src/core/no
 
 /** The programs on the nodes, without SSH between: a real connection waits real seconds, which are days here. */
 export function nodePrograms(simulator: Simulator, isCutOff = () => false): NodeProgramTransport {
-  const ask: NodeProgramTransport['ask'] = async (node, request) => {
+  const ask: NodeProgramTransport['ask'] = async (node, request, _limits, archive) => {
     const notAsked = (why: string) =>
       fail('unavailable', { what: `${node} was not asked`, why, next: 'wait', sent: 'no' });
     if (!simulator.world.node(node).powered) notAsked('it is off');
     if (isCutOff()) notAsked('no answer in time');
-    const { code, stdout } = await simulator
-      .nodeProgram(node)
-      .answer(Buffer.from(JSON.stringify({ v: 1, ...request })));
+    const text = Buffer.from(JSON.stringify({ v: 1, ...request }));
+    const input = archive ? [Buffer.from(`+${text.length}\n`), text, await buffer(archive)] : [text];
+    const { code, stdout } = await simulator.nodeProgram(node).answer(Buffer.concat(input));
     const { verb, id } = request;
     return readNodeResult(
       { stdout: Buffer.from(stdout), stderr: '', end: 'closed', code },

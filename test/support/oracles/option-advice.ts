@@ -2,8 +2,7 @@ import { commands } from '../../../handlers/index.ts';
 import { ownOptionName } from '../../../src/commands/unknown-option.ts';
 import type { Command } from '../../../src/core/commands/command.ts';
 import type { PlainFailure } from '../../../src/core/failure.ts';
-import type { NewAuditEntry } from '../../../src/core/plans/request.ts';
-import type { Store } from '../../../src/core/store/store.ts';
+import type { NewAuditEntry, Store } from '../../../src/core/store/store.ts';
 
 /** Advice such as `add down:yes` or `leave from: out` speaks of the line that was typed, and must fit it. */
 
