@@ -3,10 +3,10 @@ import { throwRefusal } from '../../src/core/failure.ts';
 import { isReattachedBy } from '../../src/core/operations/disk/reattach.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { hasTrait } from '../../src/core/pve/storage-types.ts';
+import { diskLabel, whyNodePathsNeedRoot } from '../../src/core/recovery/needs-root.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
 import { formatBytes } from '../../src/core/text/format.ts';
 import {
-  diskLabel,
   emptyDisksLines,
   lackingDisks,
   nodePathsNotRestored,
@@ -27,14 +27,11 @@ export const disksInBackupCheck = defineCheck({
   },
 });
 
-/** Without its paths of the node the guest would run, find its data gone, and write to its own disk in their place. */
 function assertNoNodePaths({ archived, asRoot, change, present }: PlannedRestore): void {
   const inBackup = archived.disks.filter(({ storage }) => storage === undefined);
   const inUse = present?.volumes.filter(({ volid }) => volid.startsWith('/')) ?? [];
-  const paths = [...new Set([...inBackup, ...inUse].map(diskLabel))];
-  if (paths.length === 0) return;
-  const kind = change.type === 'lxc' ? 'bind mounts' : 'disks of its node';
-  const why = `The guest has ${kind} (${paths.join(', ')}), and only root can restore them`;
+  const why = whyNodePathsNeedRoot(change.type, [...inBackup, ...inUse].map(diskLabel));
+  if (!why) return;
   const next = cardText`${asRoot}; or restore a copy without them: ${restoreCommandText(change)}`;
   throwRefusal('no-privilege', { why, next });
 }

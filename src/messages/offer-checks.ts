@@ -215,10 +215,11 @@ export function withoutRefusedOffers<C extends CardWithOffers>(card: C, judge: J
 
 type Refusal = ReturnType<typeof describeRefusal>;
 
-function describeRefusal({ command, options }: Use, { why, next, needs }: PlainFailure) {
+function describeRefusal({ command, options }: Use, { why, next, needs, rootLines }: PlainFailure) {
   const subject = [command, options['vmid'] ?? options['job'] ?? []].flat().join(' ');
   // A step that may need a node could go against an order to keep that node off.
-  const remedy = needs?.length === 0 ? next : undefined;
+  const safeNext = needs?.length === 0 ? next : undefined;
+  const remedy = rootLines === undefined ? safeNext : `type ${subject} for the lines that root can use`;
   const cause = why.replace(/\.$/gm, '');
   const reason = cause.replaceAll('\n', '; ') + (remedy ? `. Instead, ${remedy}` : '');
   return { subject, reason, why: `${subject} is not possible now: ${cause}`.split('\n'), remedy };

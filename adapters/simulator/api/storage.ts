@@ -195,6 +195,7 @@ function configRow(storage: SimulatedStorage, digest: string): ApiRow {
   if (storage.path) row.path = storage.path;
   if (storage.type === 'zfspool') row.pool = datasetOf(storage);
   if (storage.type === 'rbd') row.pool = 'vms';
+  if (storage.hasThinPool) Object.assign(row, { vgname: 'pve', thinpool: 'data' });
   Object.assign(row, storage.place);
   if (storage.shared) row.shared = 1;
   if (storage.isDisabled) row.disable = 1;

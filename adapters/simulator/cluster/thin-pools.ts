@@ -47,9 +47,13 @@ export class ThinPools {
     const storage = this.#requireStorage(node);
     this.#world.readOnlyDisks.change(storage, () => {
       this.#stateOf(node).fault = fault;
-      storage.offline = fault === 'inactive';
-      storage.offlineSince = storage.offline ? this.#world.clock.now() : undefined;
     });
+  }
+
+  /** Proxmox tries to activate the pool at each use of its storage on that node. */
+  activationError(node: string, id: string): string | undefined {
+    if (this.#byNode.get(node)?.fault !== 'inactive' || this.storageOn(node)?.id !== id) return undefined;
+    return "activating LV 'pve/data' failed:   Check of pool pve/data failed (status:64). Manual repair required!";
   }
 
   fillMetadata(node: string, percent: number): void {
@@ -120,7 +124,7 @@ export class ThinPools {
     if (!storage) return [];
     const { fault, metadata } = this.#stateOf(node);
     const size = storage.total;
-    if (storage.offline) return [{ size, isActive: false, health: '-' }];
+    if (storage.offline || fault === 'inactive') return [{ size, isActive: false, health: '-' }];
     if (fault) return [{ size, isActive: true, health: 'F' }];
     const health = this.isFull(node, storage) ? 'D' : '-';
     return [{ size, isActive: true, health, used: this.#world.used(node, storage), metadata }];

@@ -209,7 +209,7 @@ export class World {
   poolError(node: string, id: string): string | undefined {
     const { pools, exported } = this.node(node);
     if (pools?.get(id) === 'SUSPENDED') return `zfs error: cannot open '${id}': pool I/O is currently suspended`;
-    if (!exported?.has(id)) return undefined;
+    if (!exported?.has(id)) return this.thinPools.activationError(node, id);
     return `could not activate storage '${id}', zfs error: cannot import '${id}': no such pool available`;
   }
 

@@ -95,6 +95,7 @@ const guestTool =
     const [verb, id = '', archive = ''] = words;
     const guestPath = `/nodes/${context.node}/${type}/${id}`;
     if (verb === 'start' || verb === 'stop') return callApiAndWait(context, 'POST', `${guestPath}/status/${verb}`);
+    if (verb === 'set') return callApiAndWait(context, 'PUT', `${guestPath}/config`, options);
     if (verb === 'snapshot')
       return callApiAndWait(context, 'POST', `${guestPath}/snapshot`, { snapname: words[2] ?? '', ...options });
     if (verb === 'restore' && type === 'lxc')
@@ -122,7 +123,9 @@ const mv: Program = ([from = '', to = ''], { simulator: { world }, node }) => {
   const exists = guest && (source === '*' || guest.node === source) && (guest.kind === 'lxc') === (folder === 'lxc');
   if (!exists) return failed(`mv: cannot stat '${from}': No such file or directory`, 1);
   const [, keptAs] = /^(.*)\.kept-\d+$/.exec(to) ?? [];
-  if (keptAs === from && world.quorate(node)) {
+  const [, keeper = ''] = CONFIG_PATH.exec(keptAs ?? '') ?? [];
+  if (world.nodes.has(keeper) && world.quorate(node)) {
+    world.reassign(guest, keeper);
     keepConfig(world, guest);
     return {};
   }
@@ -185,6 +188,11 @@ const pvesh: Program = async (args, context) => {
 
 const pvesm: Program = async (args, context) => {
   const { words, options } = parseArguments(args);
+  if (words[0] === 'extractconfig') {
+    const path = `/nodes/${context.node}/vzdump/extractconfig`;
+    const { data, error } = await callApi(context, 'GET', path, { volume: words[1] ?? '' });
+    return error === undefined ? { out: String(data) } : failed(error);
+  }
   const { data, error } = await callApi(context, 'GET', `/nodes/${context.node}/storage/${words[1]}/content`, options);
   if (error !== undefined) return failed(error);
   const rows = (data as { volid: string; format: string; content: string; size: number; vmid?: number }[])

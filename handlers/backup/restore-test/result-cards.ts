@@ -11,11 +11,11 @@ import type { CardWithOffers } from '../../../src/core/commands/command.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
+import { summarizeRawLineKeys } from '../../../src/core/recovery/needs-root.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { resultCard } from '../../cards/change-cards.ts';
 import { missingFromCopyLines, restoredGuestType } from '../../guest/restore/copy-cards.ts';
 import type { CopyIntent } from '../../guest/restore/intent.ts';
-import { summarizeRawLineKeys } from '../../guest/restore/left-out.ts';
 
 export type TestIntent = CopyIntent & {
   /** When the backup was made, in words. */

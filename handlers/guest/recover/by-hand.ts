@@ -5,6 +5,7 @@ import type { GuestType } from '../../../src/core/plans/plan.ts';
 import { guestConfigFolder, moveConfigLine, notAMemberLine } from '../../../src/core/pve/guest-config.ts';
 import { GUEST_NOUN, GUEST_TOOL } from '../../../src/core/pve/type-words.ts';
 import { endReceiveLine } from '../../../src/core/pve/unfinished-receive.ts';
+import { quoteForShell } from '../../../src/core/text/shell-word.ts';
 import type { HaHold } from '../../replication/lost-changes/keep-steps.ts';
 
 /**
@@ -78,26 +79,44 @@ export const linesToMove: typeof linesToMoveInHa = ({ type, vmid }, to, keeping)
 ];
 
 export interface ManualRestore extends ManualRecovery {
-  /** The storage of its backups. */
-  readonly backups: string;
+  /** This backup, or else the newest that the storage has when the lines are typed. */
+  readonly backup: { readonly volid: string } | { readonly storage: string };
   readonly storage: string;
+  /** `from` is up, and has only lost the guest's disks. */
+  readonly isNodeUp?: boolean;
+  /** The node that has its config now, or `*` for any. By default it is `from`. */
+  readonly configOn?: string;
+  readonly isManaged?: boolean | undefined;
+  /** It lacks a disk, so it must not start, now or at the next boot. */
+  readonly staysOff?: boolean;
+  /** The shared disks of a VM that no backup holds, each with its whole setting. */
+  readonly reattached?: readonly { readonly key: string; readonly line: string }[];
 }
 
 /**
- * These lines do what `recover` does. The old config is set aside under a name that no earlier outage has used, so the node
- * that is off does not start the guest a second time, and the restore needs no force.
+ * These lines do what `recover` does. Nothing changes before the backup was seen to be readable. The old config is set aside
+ * under a name that no earlier outage has used, so its node does not start the guest again, and the restore needs no force.
  */
-export function linesToRestore({ vmid, type, from, jobs, backups, storage }: ManualRestore): readonly string[] {
-  const config = `${guestConfigFolder(from, type)}/${vmid}.conf`;
-  const restore = type === 'lxc' ? `pct restore ${vmid} $FILE` : `qmrestore $FILE ${vmid}`;
+export function linesToRestore(restore: ManualRestore): readonly string[] {
+  const { vmid, type, from, jobs, backup, storage, configOn = from, reattached = [] } = restore;
+  const tool = GUEST_TOOL[type];
+  const config = (node: string) => `${guestConfigFolder(node, type)}/${vmid}.conf`;
+  const setInHa = `ha-manager set ${GUEST_NOUN[type]}:${vmid} --state`;
+  const file =
+    'volid' in backup
+      ? quoteForShell(backup.volid)
+      : `$(pvesm list ${backup.storage} --vmid ${vmid} | grep -o '^[^ ]*:backup/[^ ]*' | tail -n 1)`;
   return [
-    notAMemberLine(from),
-    `FILE=$(pvesm list ${backups} --vmid ${vmid} | tail -n 1 | cut -d ' ' -f 1)`,
+    ...(restore.isNodeUp ? [] : [notAMemberLine(from)]),
+    `FILE=${file}`,
+    'pvesm extractconfig "$FILE" >/dev/null',
+    ...(restore.isManaged ? [`${setInHa} disabled`, 'sleep 30', `${setInHa} ignored`] : []),
     ...jobs.map(pauseLine),
-    `OLD=${config}`,
-    'mv $OLD $OLD.kept-$(date +%s)',
-    `${restore} --storage ${storage}`,
-    `${GUEST_TOOL[type]} start ${vmid}`,
+    `OLD=${config(from)}`,
+    `mv ${configOn === from ? '$OLD' : config(configOn)} $OLD.kept-$(date +%s)`,
+    `${type === 'lxc' ? `pct restore ${vmid} $FILE` : `qmrestore $FILE ${vmid}`} --storage ${storage}`,
+    ...reattached.map(({ key, line }) => `qm set ${vmid} --${key} ${quoteForShell(line)}`),
+    restore.staysOff ? `${tool} set ${vmid} --onboot 0` : `${tool} start ${vmid}`,
   ];
 }
 

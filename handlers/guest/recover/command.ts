@@ -1,6 +1,7 @@
 import type { Card, CardText } from '../../../src/core/chat/card.ts';
 import type { GuestType } from '../../../src/core/cluster/cluster.ts';
 import {
+  type CardWithOffers,
   type ChangeCommand,
   type CommandOption,
   defineCommand,
@@ -23,8 +24,8 @@ import { recoverByHand } from '../../operations/by-hand/guests.ts';
 import { backupOption, ctOption, optional, seenOption, targetOption, vmOption } from '../../options/index.ts';
 import { previewHolds, resultWithOldCopies } from '../../replication/lost-changes/keep-cards.ts';
 import { uncheckedMoves, withReceiveWarning } from '../../replication/receives/receive.ts';
-import { planBackToDisks } from './back-to-disks.ts';
 import type { RecoverIntent } from './intent.ts';
+import { planForNodeWithoutDisks } from './node-lacks-disks.ts';
 import { adviceAfterGivingBack, failedStartCard, repairLines, unlockAdvice } from './not-started.ts';
 import { planRecovery } from './plan.ts';
 import { BACKUP_AGE } from './plan-restore.ts';
@@ -37,10 +38,11 @@ import {
   restoredLines,
   whereaboutsLines,
 } from './restore-cards.ts';
+import { offersForWaitingGuests, withWaitingGuests } from './waiting-guests.ts';
 
 /**
  * `ct recover` and `vm recover` differ in names only. plan.ts starts a guest elsewhere while its node is off, and
- * back-to-disks.ts one whose node is up but lacks its disks.
+ * node-lacks-disks.ts one whose node is up but lacks its disks.
  */
 
 export type RecoverOptions = {
@@ -86,15 +88,23 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
     buttonForm: async () => ({ title: 'Start elsewhere', required: ['seen'] }),
     async plan(wanted, context) {
       const guest = await context.reader.findGuest(wanted.vmid, type);
-      return (await planBackToDisks(guest, wanted, context)) ?? planRecovery(guest, wanted, context);
+      const plan =
+        (await planForNodeWithoutDisks(guest, wanted, context)) ?? (await planRecovery(guest, wanted, context));
+      return withWaitingGuests(guest, plan, context);
     },
     preview,
     previewOfSeveral,
-    result: (plan, run) => withReceiveWarning(result(type, plan, run), [{ plan }]),
-    resultOfSeveral: (done) => withReceiveWarning(resultOfSeveral(done), done),
+    result: (plan, run) => withLastWords(result(type, plan, run), [{ plan }]),
+    resultOfSeveral: (done) => withLastWords(resultOfSeveral(done), done),
     failedResult: (plan, run) => (isFromBackup(plan) ? failedRestoreCard : failedStartCard)(plan, run),
     progress: afterEarlyEnd,
   });
+}
+
+function withLastWords(card: CardWithOffers, done: readonly { readonly plan: Plan<RecoverIntent> }[]): CardWithOffers {
+  const waiting = offersForWaitingGuests(done.map(({ plan }) => plan));
+  const offers = waiting.length > 0 && { offers: [...waiting, ...(card.offers ?? [])] };
+  return withReceiveWarning({ ...card, ...offers }, done);
 }
 
 function afterEarlyEnd(plan: Plan<RecoverIntent>, run: RunRecord) {
@@ -105,11 +115,11 @@ function afterEarlyEnd(plan: Plan<RecoverIntent>, run: RunRecord) {
 }
 
 function preview(plan: Plan<RecoverIntent>): PlanPreview {
-  const { from, to, lock, noDisksOn, obstacles, proof, replication: jobs, holds = [] } = plan.intent;
+  const { from, to, lock, lostPool, noDisksOn, obstacles, proof, replication: jobs, holds = [] } = plan.intent;
   const lines: string[] = [];
   const dangers: Danger[] = [];
   if (noDisksOn) lines.push(`${noDisksOn} lacks the guest’s disks. Only its configuration is moved.`);
-  else
+  else if (!lostPool)
     dangers.push({
       code: 'destroys-data',
       says: `${from} must be switched off. ${NO_PROOF}: if it still runs, guests run twice and damage their data.`,
@@ -133,7 +143,7 @@ function preview(plan: Plan<RecoverIntent>): PlanPreview {
   const whyOff = noDisksOn ? undefined : cardText`Why ${from} is off: ${verbatim(proof)}`;
   const ofRestore = isFromBackup(plan) ? restoreDetails(plan) : [];
   const card = previewCard(plan, [...lines, ...ofHa.lines], {
-    summary: whyOff,
+    summary: lostPool ? `${proof}.` : whyOff,
     lead: describeChoice([plan]),
     dangers: [...dangers, ...ofHa.dangers],
     facts: plan.observations.filter((fact) => fact !== age && fact.value !== proof && fact.label !== BACKUP_AGE),

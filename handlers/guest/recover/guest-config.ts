@@ -1,6 +1,8 @@
 import type { ClusterReader, Guest, GuestSetup } from '../../../src/core/cluster/cluster.ts';
+import type { PlanContext } from '../../../src/core/commands/command.ts';
 import type { LostGuest } from '../../../src/core/node-program/nodes.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
+import { askOnce } from '../../../src/core/waiting/bystanders.ts';
 import { arrivingGuest } from '../placement/arrival.ts';
 import { checkCanRunOn } from '../placement/can-run.ts';
 import { readNodeEquipment } from '../placement/equipment.ts';
@@ -31,4 +33,10 @@ export async function checkCanBeRecoveredOn(
   const equipment = await addNodeInterfaces(withFiles, [starting.setup], reader);
   const candidates = equipment.nodes.filter(({ name }) => nodes.includes(name));
   return new Map(candidates.map((node) => [node.name, checkCanRunOn(starting, node, equipment)]));
+}
+
+/** Only monitoring still knows some things of a guest whose node is off, such as its start order. */
+export async function readLastSeenGuest({ vmid }: Pick<Guest, 'vmid'>, { monitored, reader }: PlanContext) {
+  const seen = await askOnce(`last seen of ${reader.name}`, async () => monitored?.lastSeen(reader.name));
+  return seen?.guests.find((guest) => guest.vmid === vmid);
 }

@@ -26,6 +26,8 @@ export type RecoverIntent = NodeSeenOff &
     readonly holds?: readonly HaHold[];
     /** The lock that the guest had when its node failed. A locked guest is not started. */
     readonly lock: string | null;
+    /** The guest serves a storage. These are the other guests of its node, which may wait for it. */
+    readonly mayWait?: readonly number[];
     /** With these, a guest whose start fails stays on its new node, since only there can its settings be changed. */
     readonly obstacles?: StartObstacles;
   };
@@ -38,6 +40,10 @@ type RestoreIntent = {
   readonly until?: number;
   /** The backup to try if this one fails. */
   readonly older?: string;
+  /** The guest's node is up. Its pool has failed, or no longer has the disks. */
+  readonly lostPool?: 'failed' | 'empty';
+  /** HA had the guest, and ignores it from now on. */
+  readonly ignoredInHa?: true;
   /** What the restored guest lacks. It is then not started. */
   readonly lacks?: readonly string[];
 };

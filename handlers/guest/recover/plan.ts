@@ -1,25 +1,35 @@
+import { isOwnBackup } from '../../../src/core/backups/backup-owner.ts';
+import { isIntactBackup } from '../../../src/core/backups/usable-backups.ts';
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import { asLeftOut } from '../../../src/core/changes/joint-text.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { Guest, Node, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
-import { Failed, refusingAs, throwRefusal } from '../../../src/core/failure.ts';
+import { Failed, refusingAs, throwRefusal, unlessFailed } from '../../../src/core/failure.ts';
+import type { KeptDisks } from '../../../src/core/old-disks/find-kept.ts';
 import { startStep } from '../../../src/core/operations/guest/power.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../../../src/core/operations/node-verb.ts';
 import { thenCheckOldCopies } from '../../../src/core/operations/old-copies.ts';
 import { switchReplicationStep } from '../../../src/core/operations/replication.ts';
-import { isNodeCall, type NodeCall, type PlanDanger, type PlannedStep } from '../../../src/core/plans/plan.ts';
+import {
+  isNodeCall,
+  type NodeCall,
+  type OffNode,
+  type PlanDanger,
+  type PlannedStep,
+} from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatAge, formatClockTime, listAtMost } from '../../../src/core/text/format.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
-import { askOnce, involve } from '../../../src/core/waiting/bystanders.ts';
+import { involve } from '../../../src/core/waiting/bystanders.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { pauseStep } from '../../replication/lost-changes/keep-steps.ts';
 import { planReceiveEnd } from '../../replication/receives/receive.ts';
-import { setupOfLostGuest } from './guest-config.ts';
+import { readLastSeenGuest, setupOfLostGuest } from './guest-config.ts';
 import type { RecoverIntent, RecoveryRequest } from './intent.ts';
+import { planFromKeptDisks, readKeptElsewhere } from './newer-kept-disks.ts';
 import {
   type ChosenRestore,
   chooseRestore,
@@ -63,16 +73,31 @@ async function planFromBestSource(
   const notInHa = await leavingOutOfSeveral(context, () => requireNotManagedByHa(guest, context));
   const jobs = (await context.everything.replicationJobs()).filter((job) => job.guest === guest.vmid);
   const source = await leavingOutOfSeveral(context, () => chooseSource(guest, wanted, jobs, nodes, context));
-  const to = 'copy' in source ? source.copy.node : source.place.node;
+  const to = nodeOf(source);
   involve([to]);
   const { since, ...proven } = await requireProofNodeIsOff(guest, wanted.seen, context);
   const pauses = jobs.filter(({ disabled }) => !disabled).map((job) => pauseUnlessGivenUp(job, guest, to));
   const frame = { jobs, pauses, proven, whileOff: { node: guest.node, since } };
-  const plan = await ('copy' in source
-    ? planFromCopy(guest, source, frame, context)
-    : planFromBackup(guest, source, frame, context));
+  const plan = await planFromSource(guest, source, frame, context);
   return { ...plan, guards: [notInHa, ...(plan.guards ?? [])] };
 }
+
+type Source = ChosenCopy | ChosenRestore | KeptDisks;
+
+function nodeOf(source: Source): string {
+  if ('copy' in source) return source.copy.node;
+  return 'aside' in source ? source.aside.node : source.place.node;
+}
+
+async function planFromSource(guest: Guest, source: Source, frame: OffNodeFrame, context: PlanContext<RecoverIntent>) {
+  if ('copy' in source) return planFromCopy(guest, source, frame, context);
+  if (!('aside' in source)) return planFromBackup(guest, source, frame, context);
+  const plan = await planFromKeptDisks(guest, source, frame, context);
+  await rehearseSettingAside(plan, guest.node, context);
+  return plan;
+}
+
+type OffNodeFrame = RecoveryFrame & { readonly whileOff: OffNode };
 
 interface ChosenCopy {
   readonly copy: GuestReplica;
@@ -86,26 +111,40 @@ async function chooseSource(
   jobs: readonly ReplicationJob[],
   nodes: readonly Node[],
   context: PlanContext<RecoverIntent>,
-): Promise<ChosenCopy | ChosenRestore> {
+): Promise<Source> {
   const { asker, previous } = context;
   assertNoJobBeingRemoved(jobs, guest.node);
   const targets = possibleTargets(guest, wanted.target, nodes).filter((node) => context.nodes.has(node));
   if (wanted.from !== undefined && targets.length > 0 && !asker.schedule) {
-    const restore = await chooseRestore(guest, wanted, targets, context);
+    const restore = await chooseRestore(guest, wanted, { candidates: targets }, context);
     const says = 'Its replica, which may be newer than this backup, is not used.';
     return jobs.length > 0 ? { ...restore, risks: [...restore.risks, { code: 'newer-copy', says }] } : restore;
   }
   const found = await chooseCopy(guest, wanted.target, jobs, nodes, context);
   if ('copy' in found) return { ...found, lock: requireHarmlessLock(found.copy, guest) };
+  const kept = wanted.target === undefined || asker.schedule ? undefined : await findKeptOn(guest, targets, context);
+  if (kept) return kept;
   // Only a person decides to go back to a backup, and no approval of a replica covers that.
   if (asker.schedule || (previous && previous.intent.backup === undefined)) throwRefusal('conflict', found.refusal);
   try {
-    const restore = await chooseRestore(guest, wanted, targets, context);
+    const restore = await chooseRestore(guest, wanted, { candidates: targets }, context);
     return { ...restore, risks: [...restore.risks, ...found.newer] };
   } catch (error) {
-    if (!(error instanceof Failed)) throw error;
+    if (!(error instanceof Failed) || error.failure.reason === 'judged') throw error;
     return refuseWithoutSource(guest, found, error, context);
   }
+}
+
+/** Whoever names the node that keeps disks of the guest means those, unless a backup is newer. */
+async function findKeptOn(guest: Guest, [target]: readonly string[], context: PlanContext<RecoverIntent>) {
+  if (context.previous?.intent.backup !== undefined) return undefined;
+  const kept = (await readKeptElsewhere(guest, context)).find(({ aside }) => aside.node === target);
+  if (!kept) return undefined;
+  const listed = await unlessFailed(() => context.reader.backups({ vmid: guest.vmid, node: kept.aside.node }));
+  const hasNewerBackup = listed?.found.some(
+    (one) => one.at > kept.aside.until && isOwnBackup(one) && isIntactBackup(one),
+  );
+  return hasNewerBackup ? undefined : kept;
 }
 
 /** Gives both reasons. Among several guests, whatever keeps one from its backup leaves only that one out. */
@@ -132,26 +171,32 @@ function refuseWithoutSource(
   return throwRefusal(kind === 'unavailable' && !joint ? kind : 'conflict', text, error);
 }
 
-async function planFromBackup(
+export async function planFromBackup(
   guest: Guest,
   chosen: ChosenRestore,
   frame: RecoveryFrame,
   context: PlanContext<RecoverIntent>,
 ) {
-  const plan = await planRestore(guest, chosen, frame, context);
-  try {
-    for (const step of plan.steps) if (isNodeCall(step.call)) await rehearseTakeOver(step, guest.node, context);
-  } catch (error) {
-    // A conflict is a sign of life, which holds for all guests.
-    throw context.joint && error instanceof Failed && error.failure.kind !== 'conflict' ? asLeftOut(error) : error;
-  }
+  const plan = await leavingOutOfSeveral(context, () => planRestore(guest, chosen, frame, context));
+  await rehearseSettingAside(plan, frame.whileOff?.node, context);
   return plan;
+}
+
+async function rehearseSettingAside({ steps }: PlanBody, offNode: string | undefined, context: PlanContext) {
+  try {
+    for (const step of steps)
+      if (isNodeCall(step.call) && step.call.verb === 'guest.adopt') await rehearseTakeOver(step, offNode, context);
+  } catch (error) {
+    if (!context.joint || !(error instanceof Failed)) throw error;
+    // A conflict is a sign of life of the node that is off, which holds for all guests.
+    throw error.failure.kind === 'conflict' && offNode !== undefined ? error : asLeftOut(error);
+  }
 }
 
 async function planFromCopy(
   guest: Guest,
   { copy, lock, newer }: ChosenCopy,
-  { jobs, pauses, proven, whileOff }: RecoveryFrame,
+  { jobs, pauses, proven, whileOff }: OffNodeFrame,
   context: PlanContext<RecoverIntent>,
 ): Promise<PlanBody<RecoverIntent>> {
   const { node: from, vmid } = guest;
@@ -175,7 +220,7 @@ async function planFromCopy(
     ...(context.joint && {
       recovery: {
         source: copy.taken === undefined ? 'shared' : 'replica',
-        startOrder: await readStartOrder(guest, context),
+        startOrder: (await readLastSeenGuest(guest, context))?.startup,
       },
     }),
     guards: [`copy:${to}`],
@@ -188,12 +233,6 @@ async function planFromCopy(
     risks: [...lostChangesDangers(copy, from, context), ...newer, ...around.dangers],
     steps: thenCheckOldCopies(steps, jobs.length > 0 ? [from] : [], [vmid]),
   };
-}
-
-/** Only monitoring still knows it, where the node program is not asked for the whole config. */
-async function readStartOrder({ vmid }: Guest, { monitored, reader }: PlanContext): Promise<number | undefined> {
-  const seen = await askOnce(`last seen of ${reader.name}`, async () => monitored?.lastSeen(reader.name));
-  return seen?.guests.find((guest) => guest.vmid === vmid)?.startup;
 }
 
 /** An obstacle of one guest must not keep the others down. It is left out, and its line of the plan has the way on. */
@@ -234,18 +273,22 @@ function requireHarmlessLock({ guest }: GuestReplica, { node: from }: Guest): st
 }
 
 /** The node checks once more: it asks the old one and the guest's own address. It may advise reconnecting the old one. */
-async function rehearseTakeOver({ call }: PlannedStep, from: string, { nodes }: PlanContext): Promise<void> {
+async function rehearseTakeOver(
+  { call }: PlannedStep,
+  from: string | undefined,
+  { nodes }: PlanContext,
+): Promise<void> {
   try {
     await nodes.dryRun(call as NodeCall);
   } catch (error) {
-    if (!(error instanceof Failed) || error.failure.kind !== 'conflict') throw error;
+    if (!(error instanceof Failed) || error.failure.kind !== 'conflict' || from === undefined) throw error;
     const otherwise = `Make sure that ${from} is switched off, then ask again.`;
     throw new Failed({ ...error.failure, needs: [from], otherwise }, { cause: error });
   }
 }
 
 /** A guest that is back on its node, and has never run elsewhere, has no lost changes that its replication could delete. */
-function pauseUnlessGivenUp(job: ReplicationJob, { node, type, vmid }: Guest, to: string): PlannedStep {
+export function pauseUnlessGivenUp(job: ReplicationJob, { node, type, vmid }: Guest, to: string): PlannedStep {
   const { says, call, probe } = switchReplicationStep(job.id, false);
   const ifAtHome = { home: { node, type, vmid }, elsewhere: to };
   return { ...pauseStep(job, node), undo: [{ says, call, probe, needsMarker: false, ifAtHome }] };

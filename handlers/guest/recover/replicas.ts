@@ -41,17 +41,20 @@ export interface GuestReplica {
 
 export async function readReplicaOn(node: string, lost: LostGuestArgs, context: PlanContext): Promise<GuestReplica> {
   const { nodes, everything } = context;
-  const [guest, zfs, reported] = await Promise.all([
+  const [guest, answer, reported] = await Promise.all([
     nodes.lostGuest(node, lost),
-    nodes.zfsSnapshots(node, lost.vmid),
+    Promise.allSettled([nodes.zfsSnapshots(node, lost.vmid)]),
     everything.storages(node),
   ]);
+  const zfs = snapshotsThatMatter(answer[0], guest, reported);
   // No copy stands in for a disk on a shared storage, so that storage itself must answer.
   const shared = disksOf(guest).flatMap(({ storage }) => (isShared(reported, storage) ? storage : []));
   const storages = await everything.storages(node, shared);
   const disks = await findDisksThatNeedCopy(guest, lost.vmid, storages, (id) => everything.contents(node, id));
   const replaced = await everything.replacedDisks?.();
-  const ofPresentDisks = zfs.snapshots.filter(({ taken }) => !isCopyOfReplacedDisks(replaced, lost.vmid, taken));
+  const ofPresentDisks = (zfs?.snapshots ?? []).filter(
+    ({ taken }) => !isCopyOfReplacedDisks(replaced, lost.vmid, taken),
+  );
   const groups = matchCopies(disks, ofPresentDisks);
   const copies = groups.flatMap((group) => group.copies);
   const inSnapshots = (guest.snapshots ?? []).flatMap((snapshot) =>
@@ -63,9 +66,19 @@ export async function readReplicaOn(node: string, lost: LostGuestArgs, context: 
     taken: oldestReplicationTime(copies),
     uneven: new Set(copies.map(({ name }) => name)).size > 1,
     missing: groups.flatMap((group) => missingDisks(group.keys, group.copies.length)),
-    lostSnapshots: findMissingSnapshots(inSnapshots, zfs, storages).map(({ name }) => name),
+    lostSnapshots: zfs ? findMissingSnapshots(inSnapshots, zfs, storages).map(({ name }) => name) : [],
   };
 }
+
+/** A node may lack the tools of ZFS. That matters only for a guest with a disk there. */
+function snapshotsThatMatter(answer: PromiseSettledResult<ZfsAnswer>, guest: LostGuest, storages: readonly Storage[]) {
+  if (answer.status === 'fulfilled') return answer.value;
+  const isOnZfs = (disk: Disk) => storages.some(({ id, type }) => id === disk.storage && type === 'zfspool');
+  if (!(answer.reason instanceof Failed) || disksOf(guest).some(isOnZfs)) throw answer.reason;
+  return undefined;
+}
+
+type ZfsAnswer = Awaited<ReturnType<PlanContext['nodes']['zfsSnapshots']>>;
 
 type Disk = ReturnType<typeof disksOf>[number];
 

@@ -36,7 +36,11 @@ export function describeChoice(plans: readonly Recovery[]): string | undefined {
   const seconds = restores.reduce((sum, { expectedSeconds = 0 }) => sum + expectedSeconds, 0);
   const takes = formatDuration(roundUpToMinute(seconds));
   const down = plans.length > 1 ? 'the guests stay down' : 'the guest stays down';
-  return `Waiting for ${oldest.intent.from} loses no data, but ${down}. This goes back to ${age}, and takes about ${takes}.`;
+  const { from, lostPool } = oldest.intent;
+  const cost = `This goes back to ${age}, and takes about ${takes}.`;
+  if (lostPool === 'empty') return cost;
+  if (lostPool === 'failed') return `If the pool can be repaired, waiting loses no data, but ${down}. ${cost}`;
+  return `Waiting for ${from} loses no data, but ${down}. ${cost}`;
 }
 
 export function previewOfSeveral(plans: readonly Recovery[]): Pick<PlanPreview, 'lead' | 'offers'> {
@@ -51,16 +55,17 @@ export function previewOfSeveral(plans: readonly Recovery[]): Pick<PlanPreview, 
 
 export const restoreDetails = ({ intent: { from } }: Recovery): readonly string[] => [
   `Nothing is deleted: ${from} keeps the old configuration and disks, and no longer starts the guest.`,
-  'A restored guest keeps its number, name, network and pool, and is backed up as before. Its other settings and its firewall rules are those of the backup, which holds no snapshots.',
+  'A restored guest keeps its number, name, network, tags and pool, and is backed up as before. Its other settings and its firewall rules are those of the backup, which holds no snapshots.',
   `Wait instead if ${from} can be back about as soon, or for a database or mail server, whose two histories cannot be merged.`,
 ];
 
 export function restoredLines(plan: Recovery): readonly CardText[] {
-  const { from, lacks } = plan.intent;
-  const kept = `${from} keeps the old disks, and no longer starts from them.`;
-  if (!lacks) return [kept];
+  const { from, ignoredInHa, lacks, lostPool } = plan.intent;
+  const kept = lostPool === 'empty' ? [] : [`${from} keeps the old disks, and no longer starts from them.`];
+  if (ignoredInHa) kept.push('HA ignores it while those exist.');
+  if (!lacks) return kept;
   const says = cardText`add ${lacks.join(', ')} as root, then ${commandText('start', { vmid: plan.target.id })}`;
-  return [kept, nextStep({ id: 'start-guest', says, needs: [] })];
+  return [...kept, nextStep({ id: 'start-guest', says, needs: [] })];
 }
 
 /** Says where a guest is whose run has ended half way. */

@@ -15,10 +15,9 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { throwRefusal } from '../../../src/core/failure.ts';
 import type { GuestType, PlanDanger } from '../../../src/core/plans/plan.ts';
 import { isArm } from '../../../src/core/pve/processors.ts';
-import { diskContentType, isCloudInitDrive } from '../../../src/core/pve/volumes.ts';
+import { diskContentType } from '../../../src/core/pve/volumes.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { scoreBackupHarm } from '../../backup/losses/harm-by-node.ts';
-import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
 import { freeMemoryOf } from '../placement/hardware.ts';
 import { obstacleKind } from '../placement/verdict.ts';
@@ -106,27 +105,12 @@ export async function readPossiblePlaces(
     const listed: Node | undefined = all.find(({ name, memoryTotal }) => name === node && memoryTotal);
     return {
       ...{ node, memory, disks, freeMemory: listed && freeMemoryOf(listed) },
-      obstacle: noStorage ?? (await whyDriveCollides(guest, node, source, disks, context)),
+      obstacle: noStorage,
       drawbacks: [against?.length ?? 0, Number(isArm(all, node)), Number(emptied.has(node))],
       backupHarm: harm?.get(guest.vmid)?.get(node) ?? 0,
     };
   };
   return Promise.all(source.nodes.map(readPlace));
-}
-
-/** A cloud-init drive has a fixed name, so one that a replication or an earlier restore has left makes the restore fail. */
-async function whyDriveCollides(
-  guest: Guest,
-  node: string,
-  { archived }: RestoreSource,
-  disks: readonly DiskClaim[],
-  { everything }: PlanContext,
-): Promise<string | undefined> {
-  const own = archived.setup.volumes.find(({ volid }) => isCloudInitDrive(volid));
-  if (!own) return undefined;
-  const storages = [...new Set([own.storage ?? [], ...disks.map(({ storage }) => storage.id)].flat())];
-  const left = answerOf(await attempt(() => everything.disksOf({ ...guest, node }, storages)))?.find(isCloudInitDrive);
-  return left && `${node} has an old cloud-init drive of it, which root removes with: pvesm free ${left}`;
 }
 
 /** What these guests put on one storage of a node. */

@@ -1,28 +1,17 @@
 import type { ArchivedGuest } from '../../../src/core/backups/backups.ts';
 import { BACKUP_TEST, judgeTest, provesAtLeast } from '../../../src/core/backups/restore-tests/verdict.ts';
-import { backupShortfalls } from '../../../src/core/backups/shortfalls.ts';
 import { isIntactBackup } from '../../../src/core/backups/usable-backups.ts';
-import type { Backup, Guest, GuestSetup, Storage } from '../../../src/core/cluster/cluster.ts';
+import type { Backup, Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, throwRefusal } from '../../../src/core/failure.ts';
 import type { LostGuest } from '../../../src/core/node-program/nodes.ts';
-import { readWithKept } from '../../../src/core/operations/guest/set-aside.ts';
 import { whyArchitectureDiffers } from '../../../src/core/pve/processors.ts';
-import { isAttachedDisk, isCdOrCloudInit, isIsoImage, isUnusedDisk } from '../../../src/core/pve/volumes.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { askOnce, asOptional } from '../../../src/core/waiting/bystanders.ts';
 import { within } from '../../../src/core/waiting/within.ts';
 import { withoutOtherClusters } from '../../backup/inventory/owners.ts';
 import { assertBackupIsOfGuest, readArchivedGuest } from '../restore/archive.ts';
 import type { BaseRestoreIntent } from '../restore/intent.ts';
-import {
-  diskLabel,
-  displayRawLines,
-  lackingDisks,
-  rawLinesAddedSince,
-  rawLinesNotRestored,
-  summarizeRawLineKeys,
-} from '../restore/left-out.ts';
 import { isBackupOfType, pickBackup } from '../restore/pick-backup.ts';
 import { setupOfLostGuest } from './guest-config.ts';
 
@@ -56,8 +45,7 @@ export async function readRestoreSource(
   const all = await context.everything.nodes();
   const fitting = candidates.filter((node) => !whyArchitectureDiffers(all, guest.node, node));
   const offers = await askEach(fitting.length > 0 ? fitting : candidates, async (node) => {
-    const [lost, storages] = await Promise.all([readConfig(guest, node, context), context.everything.storages(node)]);
-    assertNoSharedDisks(setupOfLostGuest(lost), storages, wanted.from !== undefined);
+    const lost = await readConfig(guest, node, context);
     return {
       node,
       lost,
@@ -91,13 +79,15 @@ async function askEach<T>(nodes: readonly string[], ask: (node: string) => Promi
   return answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
 }
 
+/** Each of these nodes has the config, and one answer is enough. */
+export async function readLostConfig(guest: Guest, nodes: readonly string[], context: PlanContext) {
+  const [lost] = await askEach(nodes, (node) => readConfig(guest, node, context));
+  // `askEach` resolves at least one answer.
+  return lost!;
+}
+
 async function readConfig({ node: from, type, vmid }: Guest, node: string, { nodes }: PlanContext) {
-  const lost = await readWithKept(nodes, node, { vmid, type, from });
-  if (!lost)
-    return throwRefusal('conflict', {
-      why: `The node program on ${node} is too old to restore it in its place`,
-      next: cardText`an admin runs ${asCode('bascule node update')}; then ask again`,
-    });
+  const lost = await nodes.lostGuest(node, { vmid, type, from, aside: true });
   const { config, digest } = lost;
   if (digest === undefined) return throwRefusal('changed', { why: `It is no longer on ${from}`, next: 'ask again' });
   // The task that held the lock has ended with its node. But a guest that was being moved may run on another one.
@@ -109,39 +99,6 @@ async function readConfig({ node: from, type, vmid }: Guest, node: string, { nod
       otherwise: cardText`You can restore a copy: ${asCode('{root}backup list')}`,
     });
   return { ...lost, digest };
-}
-
-/**
- * A restore would give the guest older data, or none, in place of a disk that is whole. It also enters that disk as unused,
- * and a cloud-init drive on a shared storage makes it fail (qemu-server 9.2).
- */
-function assertNoSharedDisks({ volumes }: GuestSetup, storages: readonly Storage[], isFromTyped: boolean): void {
-  const isShared = (id: string | undefined) => storages.some((storage) => storage.id === id && storage.shared);
-  const shared = volumes.filter((one) => isShared(one.storage) && !isUnusedDisk(one) && !isIsoImage(one.volid));
-  if (shared.length === 0) return;
-  const ids = [...new Set(shared.map(({ storage }) => storage))].join(' and ');
-  const next = isFromTyped ? 'leave from: out' : `bring the storage ${ids} back, then ask again`;
-  if (volumes.filter(isAttachedDisk).every(({ storage }) => isShared(storage)))
-    throwRefusal('conflict', { why: 'All its disks are on shared storage, and lack nothing', next });
-  throwRefusal('conflict', {
-    why: `It is not restored in its place, since that would lose what it has on shared storage: ${shared.map(diskLabel).join(', ')}`,
-    next: cardText`wait for its node, or restore a copy: ${asCode('{root}backup list')}`,
-  });
-}
-
-/** Names what the guest has now and would not have after the restore. */
-export function findLacks({ archived, backup, lost }: RestoreSource): readonly string[] {
-  const present = setupOfLostGuest(lost);
-  const disks = present.volumes.filter((volume) => isAttachedDisk(volume) && !isCdOrCloudInit(volume.volid));
-  const unsaved = backupShortfalls(backup, disks, archived).find(({ code }) => code === 'not-in-backup')?.lacks ?? [];
-  const { empty, missingDisk } = lackingDisks(archived);
-  const ofNode = disks.filter(({ storage }) => storage === undefined).map(diskLabel);
-  const lines = [...rawLinesNotRestored(archived.setup), ...rawLinesAddedSince(present, archived.setup)];
-  return [
-    ...(unsaved.length > 0 ? unsaved : [...new Set([...empty, ...(missingDisk ? [missingDisk] : [])])]),
-    ...ofNode,
-    ...(lines.length > 0 ? [summarizeRawLineKeys(displayRawLines(lines))] : []),
-  ];
 }
 
 /** So many tests reach back to last night's backups on a large site. */

@@ -4,10 +4,11 @@ import type { PlanPreview } from '../../../src/core/commands/command.ts';
 import type { GuestType, Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { GUEST_TOOL, GUEST_WORD } from '../../../src/core/pve/type-words.ts';
+import { ID_MAP_LINE, summarizeRawLineKeys } from '../../../src/core/recovery/needs-root.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { dangersOf, previewCard, resultCard } from '../../cards/change-cards.ts';
 import type { CopyIntent } from './intent.ts';
-import { emptyDisksLines, ID_MAP_LINE, nodePathsNotRestoredLines, summarizeRawLineKeys } from './left-out.ts';
+import { emptyDisksLines, nodePathsNotRestoredLines } from './left-out.ts';
 import { putBackRawLinesCommand } from './root-commands.ts';
 
 type CopyPlan = Plan<CopyIntent>;

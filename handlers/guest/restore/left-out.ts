@@ -1,26 +1,15 @@
-import type { ArchivedDisk, ArchivedGuest } from '../../../src/core/backups/backups.ts';
+import type { ArchivedGuest } from '../../../src/core/backups/backups.ts';
 import type { GuestSetup, GuestType, RawLxcLine } from '../../../src/core/cluster/guests.ts';
 import { describeMissingSystemDisk, disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
 import { maskRawLxcLine } from '../../../src/core/pve/raw-lxc-lines.ts';
+import { diskLabel, rawLinesNotRestored } from '../../../src/core/recovery/needs-root.ts';
 import type { BaseRestoreIntent } from './intent.ts';
 
 /** A restore by a token does not bring everything back. Checks warn of that before, and the result says it again. */
 
-/** Proxmox reads `lxc.environment.runtime` as the setting `env`, which it does restore (pve-container 6.1, source). */
-export const rawLinesNotRestored = (setup: GuestSetup | undefined): readonly RawLxcLine[] =>
-  (setup?.rawLines ?? []).filter(({ key }) => key !== 'lxc.environment.runtime');
-
-export function rawLinesAddedSince(current: GuestSetup | undefined, archived: GuestSetup): readonly RawLxcLine[] {
-  const isInBackup = ({ key, value }: RawLxcLine) =>
-    archived.rawLines?.some((line) => line.key === key && line.value === value);
-  return rawLinesNotRestored(current).filter((line) => !isInBackup(line));
-}
-
 /** The program of an OCI image gets its user and working folder from raw lines. Without them, it runs as root in `/`. */
 export const needsInitLines = ({ rawLines = [] }: GuestSetup): boolean =>
   rawLines.some(({ key, value }) => /^lxc\.init\.(uid|gid|cwd)$/.test(key) && value !== '0' && value !== '/');
-
-export const ID_MAP_LINE = /^lxc\.id_?map\b/;
 
 export const displayRawLines = (lines: readonly RawLxcLine[]): readonly string[] => lines.map(maskRawLxcLine);
 
@@ -29,15 +18,6 @@ export function rawLinesIntent({ setup }: ArchivedGuest): Pick<BaseRestoreIntent
   if (rawLines.length === 0) return {};
   return needsInitLines(setup) ? { rawLines, needsRawLines: true } : { rawLines };
 }
-
-/** Gives a text such as `lxc.idmap (4 lines), lxc.mount.entry`. */
-export function summarizeRawLineKeys(shown: readonly string[]): string {
-  const byKey = Map.groupBy(shown, (line) => line.slice(0, line.indexOf(':')));
-  return [...byKey].map(([key, { length }]) => (length > 1 ? `${key} (${length} lines)` : key)).join(', ');
-}
-
-export const diskLabel = ({ key, mountpoint }: Pick<ArchivedDisk, 'key' | 'mountpoint'>): string =>
-  mountpoint ? `${key} ${mountpoint}` : key;
 
 /** Disks whose data the backup does not hold: a container gets them empty, a VM not at all, unless their key is `kept`. */
 export function lackingDisks(

@@ -1,5 +1,6 @@
 import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { BackupStorage } from '../../../src/core/cluster/cluster.ts';
+import { nameOfStorageServer } from '../../../src/core/cluster/storage-servers.ts';
 import { formatDateAndTime } from '../../../src/core/text/format.ts';
 import { maskSecrets } from '../../../src/core/text/mask-secrets.ts';
 import { inSlices } from '../../../src/core/waiting/slices.ts';
@@ -17,6 +18,7 @@ export async function backupsSection(state: RecoveryState): Promise<readonly Doc
   else blocks.push({ text: [strong('No storage for backups was found'), ' that the bot may see.'] });
   return [
     ...blocks,
+    ...servedStorageLines(state).map((text) => ({ text })),
     ...encryptionKeyBlocks(places),
     ...noNodeLeftBlocks(places),
     { heading: 'Newest backups when this was written', level: 3 },
@@ -32,6 +34,15 @@ export async function backupsSection(state: RecoveryState): Promise<readonly Doc
     ),
   ];
 }
+
+/** The datastore may lie elsewhere, so this speaks of no loss. */
+export const servedStorageLines = ({ places, servers }: RecoveryState): readonly string[] =>
+  servers
+    .filter(({ storage }) => places.some(({ id }) => id === storage))
+    .map(
+      (server) =>
+        `${nameOfStorageServer(server)} serves ${server.storage}: its backups are unreadable while that is down.`,
+    );
 
 function newestBackupRow(member: RecoveryGuest, zone: string): readonly DocumentText[] {
   const { detail, backup, localBackups = [], isBackupUnknown } = member;

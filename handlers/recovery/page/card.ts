@@ -3,10 +3,12 @@ import { mayNotComeBackLines } from '../../../src/core/alerts/survival-text.ts';
 import type { Card, CardText } from '../../../src/core/chat/card.ts';
 import { isSingleNode } from '../../../src/core/cluster/membership.ts';
 import type { ShortLine, ShortNotice } from '../../../src/core/commands/schedule.ts';
-import { asCode, aside, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
+import { aside, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, linesAtMost } from '../../../src/core/text/format.ts';
 import { bindMountWarningOfAll } from '../../cards/bind-mounts.ts';
 import { usesHa } from '../forecast/cluster-state.ts';
+import { servedStorageLines } from './backups-section.ts';
+import { comebackLines } from './comebacks.ts';
 import { toHtml, toMarkdown } from './document.ts';
 import { offlineNodeNames, type RecoveryPlan, recoveryPage, recoveryPlanTitle, SINGLE_NODE_ADVICE } from './page.ts';
 
@@ -33,13 +35,12 @@ export async function recoveryPlanCard(plan: RecoveryPlan, changes: readonly str
   ];
   if (isSingleNode(state.membership)) {
     const next = 'Next: save or print the attached page. It says where the backups are, and which guest has none.';
-    lines.push(SINGLE_NODE_ADVICE, ...bindMountWarningOfAll(guests, 'recovery'), next);
+    lines.push(SINGLE_NODE_ADVICE, ...servedStorageLines(state), ...bindMountWarningOfAll(guests, 'recovery'), next);
     return { title: recoveryPlanTitle(plan), tone: 'plain', lines, files };
   }
   const doubtful = nodes.flatMap(({ byHa }) => byHa).filter(({ why }) => why !== undefined);
   const mayFail = doubtful.length > 0 ? ` and may fail to start ${doubtful.length}` : '';
   const reasons = doubtful.map(({ member: { detail }, why = '' }) => ({ guest: detail, why }));
-  const restorable = nodes.flatMap(({ stuck }) => stuck).filter((fate) => fate.lines).length;
   const whoStarts = usesHa(state)
     ? `HA starts ${countOf(total('byHa') - doubtful.length, 'guest')}${mayFail}, you start ${total('byHand')}`
     : `you start ${countOf(total('byHand'), 'guest')}`;
@@ -49,11 +50,12 @@ export async function recoveryPlanCard(plan: RecoveryPlan, changes: readonly str
     lines: [
       ...lines,
       `If their node fails, ${whoStarts} by hand, ${total('stuck')} must wait for the node or a backup.`,
-      ...(restorable > 0
-        ? [
-            cardText`${asCode('{root}recover NODE')} brings ${restorable} of those back from their backups, with one approval.`,
-          ]
-        : []),
+      ...comebackLines(
+        nodes.flatMap(({ byHa, byHand, stuck }) => [
+          ...[...byHa, ...byHand].filter(({ comeback }) => comeback.way === 'after'),
+          ...stuck,
+        ]),
+      ),
       ...mayNotComeBackLines(reasons),
       ...bindMountWarningOfAll(guests, 'recovery'),
       'Before you start a guest elsewhere, make sure that its own node is off: otherwise it runs twice and its data is damaged.',

@@ -1,5 +1,4 @@
 import type { StoredVolume } from '../../../src/core/cluster/guest-settings.ts';
-import { readWithKept } from '../../../src/core/operations/guest/set-aside.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
@@ -30,7 +29,7 @@ export async function readKeptConfigs(
     (['lxc', 'qemu'] as const).map((type) => ({ vmid, type, from })),
   );
   const answers = await mapWithLimit(folders, async (folder) =>
-    answerOf(await attempt(() => readWithKept(nodes, asked, folder))),
+    answerOf(await attempt(() => nodes.lostGuest(asked, { ...folder, aside: true }))),
   );
   // A node without quorum may not have heard of a config that was set aside.
   if (!answers.every((answer) => answer?.quorate)) return undefined;

@@ -16,15 +16,20 @@ export function backupShortfalls(backup: Backup, disks: readonly Volume[] = [], 
   const found: Shortfall[] = [...otherOwnerDangers(backup), ...damagedBackupDangers(backup)];
   const { skipped } = backup;
   if (skipped) found.push({ code: 'damaged-backup', says: describeSkippedFiles(skipped), lacks: skipped });
-  const held = (archived?.setup.volumes ?? disks).filter(
-    ({ notBackedUp, volid }) => !notBackedUp && !isCdOrCloudInit(volid),
-  );
-  const lacks = disks
-    .filter((disk) => disk.storage && !isCdOrCloudInit(disk.volid) && !held.some((one) => isSameDisk(one, disk)))
-    .map(({ key, mountpoint, volid }) => `${key} ${mountpoint ?? volid}`);
+  const lacks = disksNotInBackup(disks, archived);
   if (lacks.length > 0)
     found.push({ code: 'not-in-backup', says: `The backup does not hold ${lacks.join(', ')}.`, lacks });
   return found;
+}
+
+/** Names those of `disks` whose data a backup does not hold. Without the archive, their settings stand in for it. */
+export function disksNotInBackup(disks: readonly Volume[], archived?: ArchivedGuest): readonly string[] {
+  const saved = (archived?.setup.volumes ?? disks).filter(
+    ({ notBackedUp, volid }) => !notBackedUp && !isCdOrCloudInit(volid),
+  );
+  return disks
+    .filter((disk) => disk.storage && !isCdOrCloudInit(disk.volid) && !saved.some((one) => isSameDisk(one, disk)))
+    .map(({ key, mountpoint, volid }) => `${key} ${mountpoint ?? volid}`);
 }
 
 /** A move or a restore gives a disk another volume, and attaching it elsewhere gives it another key. */

@@ -34,16 +34,15 @@ export const isLeftOut = ({ needless, sparesOthers }: Failure): boolean => Boole
 
 /** The guest's line of the plan then has the way on, and the other guests go ahead. */
 export function asLeftOut(error: Failed): Failed {
-  const { kind, what, why, next, otherwise = cardText`Next: ${next}` } = error.failure;
-  return new Failed(failure(kind, { what, why: cardText`${why}. ${otherwise}`, next: '', sparesOthers: true }), {
-    cause: error,
-  });
+  const { kind, what, why, next, rootLines, otherwise = cardText`Next: ${next}` } = error.failure;
+  const whole = rootLines === undefined ? { why: cardText`${why}. ${otherwise}` } : { why, rootLines };
+  return new Failed(failure(kind, { what, ...whole, next: '', sparesOthers: true }), { cause: error });
 }
 
 /** Says each reason once, with all the guests that have it, in lines that no chat cuts. */
 export function describeReasons(unplanned: readonly RefusedGuest[]): readonly string[] {
   const byState = Map.groupBy(unplanned, ({ failure }) => (isLeftOut(failure) ? 'Left out' : 'Refused'));
-  return (['Refused', 'Left out'] as const).flatMap((state) => {
+  const reasons = (['Refused', 'Left out'] as const).flatMap((state) => {
     const texts = (byState.get(state) ?? []).map(({ guest, failure }) => ({
       guest,
       says: plainFailure(failure).why.replace(/:\n/, ': ').replaceAll('\n', '; '),
@@ -52,6 +51,11 @@ export function describeReasons(unplanned: readonly RefusedGuest[]): readonly st
     const lines = sayOnce(texts, Number.POSITIVE_INFINITY);
     return lines.flatMap((line) => `${state}: ${cardTextAsString(line)}`.match(LINE_PIECE) ?? []);
   });
+  // Each stays whole, so that it can be copied.
+  const forRoot = unplanned.flatMap(({ guest, failure: { rootLines } }) =>
+    rootLines === undefined ? [] : `For ${guestLabel(guest)}, ${rootLines}`,
+  );
+  return [...reasons, ...forRoot];
 }
 
 /** Some guests of a request would be refused, and the others would not. */

@@ -48,6 +48,8 @@ export interface LastSeenGuest extends Guest {
   readonly backupAt?: number;
   /** Whether it ran when its node last reported, or began to shut down. It is undefined if that was never seen. */
   readonly wasRunning?: boolean;
+  /** The node that is away, and had the guest when it went. HA may have moved its config since. */
+  readonly downWith?: string;
   /** Its place in the start order of its node, if it has one and monitoring reads its config. */
   readonly startup?: number;
 }

@@ -71,6 +71,7 @@ const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typ
   clusterStatus: [[]],
   clusterNodes: [[]],
   zfsPools: [['ovh1']],
+  thinPools: [['ovh1']],
   qdevice: [[]],
   options: [[]],
   pools: [[]],

@@ -28,6 +28,7 @@ import type { StorageServer } from '../../../src/core/cluster/storage-servers.ts
 import type { ProxmoxTask } from '../../../src/core/cluster/tasks.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
+import type { NextIdRule } from '../../../src/core/pve/next-id.ts';
 import type { BackupRetention } from '../../../src/core/pve/retention.ts';
 import { readStorageUse } from '../../../src/core/pve/volume-use.ts';
 import type { CephSummary } from '../../../src/core/systems/ceph.ts';
@@ -79,6 +80,9 @@ export interface FakeWorld {
   /** By `ct:103`: the node whose maintenance made HA move it. */
   takenFrom?: Record<string, string>;
   ceph?: CephSummary;
+  nextIdRule?: NextIdRule;
+  /** By node, the ids of the storages. */
+  failedThinPools?: Record<string, string[]>;
   tagRules?: Partial<TagRules>;
   pools?: string[];
   /** Models of processors, by node. */
@@ -423,6 +427,8 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     },
     packageVersion: async () => undefined,
     maxWorkers: async () => 4,
+    nextIdRule: async () => world.nextIdRule,
+    failedThinPools: async (node) => world.failedThinPools?.[node] ?? [],
     tagRules: async () => ({ isCaseSensitive: false, registered: [], ...world.tagRules }),
     pools: async () => world.pools ?? ['data', 'web'],
     canMigrateConntrack: async () => world.version.major >= 9,

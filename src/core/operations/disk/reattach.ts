@@ -1,4 +1,4 @@
-import { destructive } from '../../changes/guest-actions.ts';
+import { destructive, disruptive } from '../../changes/guest-actions.ts';
 import type { GuestLocation } from '../../cluster/guest-lookup.ts';
 import { asLiteralText } from '../../plans/placeholders.ts';
 import type { ApiCall, Plan, PlannedStep } from '../../plans/plan.ts';
@@ -12,16 +12,28 @@ import { configCall, diskByHand, readChangedSettings, whyNotFree } from './keys.
 declare module '../../plans/probe.ts' {
   interface Probes {
     /** A VM that was overwritten has this disk under its old key again. */
-    'disk-reattached': GuestLocation & { readonly key: string; readonly volid: string };
+    'disk-reattached': GuestLocation & { readonly key: string; readonly volid: string; readonly isRecovery?: true };
   }
 }
 
 export const reattachStepName = (key: string): string => `attach-${key}`;
 
 /** `line` is the disk's whole setting from before the restore, which leaves it unused under a key that no plan can know. */
-export function reattachDiskStep(vm: GuestRef, { key, line }: { key: string; line: string }): PlannedStep<ApiCall> {
+export function reattachDiskStep(
+  vm: GuestRef,
+  { key, line }: { key: string; line: string },
+  isRecovery = false,
+): PlannedStep<ApiCall> {
   const { node, type, vmid } = vm;
-  const probe = { kind: 'disk-reattached', node, type, vmid, key, volid: volidOfLine(line) } as const;
+  const probe = {
+    kind: 'disk-reattached',
+    node,
+    type,
+    vmid,
+    key,
+    volid: volidOfLine(line),
+    ...(isRecovery && { isRecovery }),
+  } as const;
   return {
     name: reattachStepName(key),
     says: `Attaching ${key} to ${guestLabel(vm)} again`,
@@ -43,8 +55,15 @@ export const REATTACH_DISK = {
   undo: { none: 'the disk is where it was before the run' },
   privileges: [guestPrivileges('VM.Config.Disk')],
   byHand: diskByHand('attach an unused disk', 'Edit'),
-  /** It is a part of the overwrite, and gives the guest nothing that it did not have. */
-  changes: ({ vmid }) => [{ kind: 'other', vmid, does: [], countsAs: [destructive('{guest}.destroy')] }],
+  /** It is a part of the overwrite or the recovery, and gives the guest nothing that it did not have. */
+  changes: ({ vmid, isRecovery }) => [
+    {
+      kind: 'other',
+      vmid,
+      does: [],
+      countsAs: [isRecovery ? disruptive('{guest}.restore') : destructive('{guest}.destroy')],
+    },
+  ],
   guard: ({ key }, { settings }) => whyNotFree(key, settings),
   proof: 'state',
   mayLeaveNoTask: true,

@@ -1,5 +1,4 @@
-import { Failed } from '../../failure.ts';
-import type { LostGuest, LostGuestArgs, NodeReader } from '../../node-program/nodes.ts';
+import type { LostGuest } from '../../node-program/nodes.ts';
 import type { PlannedStep, RecordWrite } from '../../plans/plan.ts';
 import { parseGuestSetup } from '../../pve/guest-config.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
@@ -13,20 +12,6 @@ import { nodeProgramStep, nodeProgramUndo } from '../node-verb.ts';
 import { recordStep } from '../record.ts';
 
 /** These steps free the number of a failed node's guest for a restore, and delete nothing. */
-
-/** Reads a guest's config with its digest, and those that are kept. Resolves undefined if the node's program is too old. */
-export async function readWithKept(
-  nodes: Pick<NodeReader, 'lostGuest'>,
-  node: string,
-  guest: Omit<LostGuestArgs, 'aside'>,
-): Promise<LostGuest | undefined> {
-  try {
-    return await nodes.lostGuest(node, { ...guest, aside: true });
-  } catch (error) {
-    if (error instanceof Failed && error.failure.reason === 'old-program') return undefined;
-    throw error;
-  }
-}
 
 /** `guest.node` is the node that has the config. */
 export function setAsideOf(
@@ -67,16 +52,24 @@ export const setAsideRecord = (aside: SetAside, value: SetAside | null = aside):
 export const swapBackCall = ({ cluster, vmid, type, node, digest }: SetAside, on: string) =>
   nodeCall({ cluster, node: on }, 'guest.return', { vmid, type, to: node, aside: digest });
 
-/** The record comes first, so that the bot never sees the number free without knowing why. */
-export function setAsideSteps(aside: SetAside, on: string): readonly [record: PlannedStep, adopt: PlannedStep] {
-  const { cluster, vmid, type, node: from, digest } = aside;
+/**
+ * The record comes first, so that the bot never sees the number free without knowing why. `on` will have the guest. A node
+ * that is up sets its own config aside: `by` is then that node, and so is `from`, which has the config now.
+ */
+export function setAsideSteps(
+  aside: SetAside,
+  on: string,
+  { by = on, from = aside.node } = {},
+): readonly [record: PlannedStep, adopt: PlannedStep] {
+  const { cluster, vmid, type, node: home, digest } = aside;
+  const args = { vmid, type, from, aside: digest, ...(from !== home && { keepOn: home }) };
   const label = guestLabel(aside);
   return [
     recordStep(setAsideRecord(aside), null, { name: 'hold', says: `Reserving the number of ${label}` }),
-    nodeProgramStep(nodeCall({ cluster, node: on }, 'guest.adopt', { vmid, type, from, aside: digest }), {
+    nodeProgramStep(nodeCall({ cluster, node: by }, 'guest.adopt', args), {
       name: 'aside',
       says: `Setting the configuration of ${label} on ${from} aside`,
-      undo: [nodeProgramUndo(swapBackCall(aside, on), `Giving ${label} its configuration on ${from} back`)],
+      undo: [nodeProgramUndo(swapBackCall(aside, on), `Giving ${label} its configuration on ${home} back`)],
     }),
   ];
 }

@@ -32,6 +32,8 @@ export const StorageConfigRow = z.object({
   'max-protected-backups': maybe(text),
   pool: maybe(name),
   'data-pool': maybe(name),
+  vgname: maybe(text),
+  thinpool: maybe(text),
   monhost: maybe(text),
   portal: maybe(text),
   /** The volume on which an LVM storage lies, such as a LUN of an iSCSI storage. */

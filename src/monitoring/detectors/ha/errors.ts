@@ -7,7 +7,7 @@ import { FAILED_POOL_ERROR } from '../../../core/pve/failed-pool.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { agePart, vmidAndName } from '../../../core/text/parts.ts';
-import { withWayToReplicas } from '../../systems/replicas-of-node.ts';
+import { withWayToRecover } from '../../systems/replicas-of-node.ts';
 import type { HaServiceRow } from './answers.ts';
 import { HA_ERROR_MANUAL_STEPS, reportFailover, takeMissingDisksToReport } from './failover.ts';
 import { guestOfSid, type HaContext, type HaServiceMemory, isConfirmedRunning } from './memory.ts';
@@ -77,7 +77,7 @@ export function reportHaError(
     node: service.node,
     at: since,
     startedAt: since,
-    ...(!missing && FAILED_POOL_ERROR.test(error ?? '') ? withWayToReplicas(words, service.node, world) : words),
+    ...(!missing && FAILED_POOL_ERROR.test(error ?? '') ? withWayToRecover(words, service.node, world) : words),
     facts: { needsManual: HA_ERROR_MANUAL_STEPS, missingDisks: missing, error },
   });
 }

@@ -17,6 +17,7 @@ function cluster(size: number): RecoveryState {
       const detail = { vmid, type: 'lxc', name: `guest-${vmid}`, node, status: 'running', volumes, networks };
       return {
         detail,
+        backups: [],
         jobs: [`${vmid}-0`],
         copies: new Map([[next(node), 'copied every 5 min']]),
       } as unknown as RecoveryGuest;
@@ -27,6 +28,7 @@ function cluster(size: number): RecoveryState {
   return {
     ...{ cluster: 'large', at: NOW, zone: 'UTC', sites: [], bot: BOT, members, places: [] },
     ...{ off: 0, disarmed: false, haSetup: { kind: 'rules', rules: [] }, systems: [] },
+    ...{ servers: [], hasNodeProgram: () => true },
     membership: {
       ...{ asked: 'node0', at: NOW, quorate: true, expected: size, present: size, needed: Math.floor(size / 2) + 1 },
       ...{ votesKnown: true, cutOff: [] },

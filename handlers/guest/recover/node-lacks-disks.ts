@@ -1,23 +1,20 @@
-import { MINUTE } from '../../../src/core/basics/time-units.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { Guest, GuestDetail, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { refusingAs, throwRefusal } from '../../../src/core/failure.ts';
-import { haSid } from '../../../src/core/ha/ha.ts';
 import { readHaView } from '../../../src/core/ha/ha-moves.ts';
 import { startStep } from '../../../src/core/operations/guest/power.ts';
-import { haStep, setHaResourceCall } from '../../../src/core/operations/ha.ts';
 import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import { thenCheckOldCopies } from '../../../src/core/operations/old-copies.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
-import type { PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { endReceiveLine } from '../../../src/core/pve/unfinished-receive.ts';
+import { isSameVolume } from '../../../src/core/pve/volume-use.ts';
 import { isUnusedDisk } from '../../../src/core/pve/volumes.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
-import { chooseHaChannel, dryRunFirstHaStep } from '../../ha/settings/preconditions.ts';
 import { requireNode, requireUnlocked } from '../../operations/preconditions.ts';
 import { rehearseOnNode } from '../../operations/rehearse-on-node.ts';
 import { neededHaHolds, pauseStep, planHaHolds } from '../../replication/lost-changes/keep-steps.ts';
@@ -26,6 +23,7 @@ import { readHaService } from '../ha-and-tags.ts';
 import { assertPoolsAnswer, assertPoolsWork, locateMissingDisks, type MissingDisks } from '../missing-disks.ts';
 import { linesToKeep, linesToMove, linesToMoveInHa } from './by-hand.ts';
 import type { RecoverIntent, RecoveryRequest } from './intent.ts';
+import { readKeptElsewhere } from './newer-kept-disks.ts';
 import {
   assertNoJobBeingRemoved,
   describeCopyAge,
@@ -34,10 +32,12 @@ import {
   lostSnapshotFacts,
 } from './plan.ts';
 import { type GuestReplica, readReplicaOn } from './replicas.ts';
+import { disableInHaStep, planRestoreOnRunningNode } from './restore-on-running-node.ts';
 
 /**
  * A stopped guest's node is up, but lacks its disks: HA has put it there, or the pool has failed or was replaced.
  * `recover` moves it to the running node with the newest copy, and starts it there. The same plan keeps the lost changes.
+ * Where no node has one, restore-on-running-node.ts takes the backup.
  */
 
 type DiskHolder = Pick<GuestReplica, 'node' | 'taken' | 'uneven' | 'lostSnapshots'> & {
@@ -46,13 +46,14 @@ type DiskHolder = Pick<GuestReplica, 'node' | 'taken' | 'uneven' | 'lostSnapshot
 };
 
 /** Resolves undefined for a guest in any other state. Its own node gives it away, so nobody need prove that a node is off. */
-export async function planBackToDisks(
+export async function planForNodeWithoutDisks(
   listed: Guest,
-  { target }: RecoveryRequest,
-  context: PlanContext,
+  wanted: RecoveryRequest,
+  context: PlanContext<RecoverIntent>,
 ): Promise<PlanBody<RecoverIntent> | undefined> {
   const { everything, reader } = context;
   const { node: on, type, vmid } = listed;
+  const { target } = wanted;
   const nodes = await everything.nodes();
   if (!nodes.some(({ name, online }) => name === on && online)) return undefined;
   const guest = await reader.guestDetail(listed);
@@ -60,21 +61,27 @@ export async function planBackToDisks(
   const what = `${label} was not started on another node`;
   return refusingAs(what, async () => {
     if (guest.status !== 'stopped') await assertPoolsWork(guest, context);
-    const found = await locateMissingDisks(guest, context);
-    if (!found) {
+    const located = await locateMissingDisks(guest, context);
+    if (!located) {
       await assertPoolsAnswer(guest, context);
       return undefined;
     }
 
     const isManaged = (await readHaService(context, listed)) !== undefined;
     const jobs = (await everything.replicationJobs()).filter((job) => job.guest === vmid);
+    const isMovedByHa = isManaged && located.failedStorages.length === 0;
+    const found = isMovedByHa ? located : await withoutKeptDisks(guest, located, context);
+    if (found.complete.length === 0 || wanted.from !== undefined) {
+      const restore = () => planRestoreOnRunningNode({ guest, found, jobs, isManaged }, wanted, context);
+      return { ...(await leavingOutOfSeveral(context, restore)), refusal: what };
+    }
     const holders = await rankHolders(guest, found, jobs, context);
     const named = target === undefined ? undefined : requireNode(nodes, target, 'target').name;
-    const chosen = await leavingOutOfSeveral(context, async () => chooseHolder(guest, holders, named, found));
+    const chosen = await leavingOutOfSeveral(context, async () => chooseHolder(holders, named));
     const to = chosen.node;
     const newer = holders.slice(0, holders.indexOf(chosen)).map(({ node }) => node);
     // A loose cable also makes a pool fail, and it then returns with the newest data.
-    const mayBeNewer = [...newer, ...found.unreachable, ...(found.failedStorage ? [on] : [])];
+    const mayBeNewer = [...newer, ...found.unreachable, ...(found.failedStorages.length > 0 ? [on] : [])];
     const from = mayBeNewer.join(' or ') || (isManaged ? 'its old node' : on);
     assertNoJobBeingRemoved(jobs, from);
     const guards = [requireUnlocked(guest), `copy:${to}`];
@@ -95,11 +102,10 @@ export async function planBackToDisks(
     const ending = chosen.isReplica ? [endReceiveLine([vmid])] : [];
     const byHand = (isManaged ? linesToMoveInHa : linesToMove)(guest, to, [...keeping, ...ending]).join(' && ');
     const move = nodeCall({ cluster: reader.name, node: on }, 'guest.rehome', { vmid, type, to });
-    const isMovedByHa = isManaged && !found.failedStorage;
     await rehearseOnNode(move, cardText`on ${to}: ${asCode(byHand)}`, context);
     const held = await planHaHolds(needed, context);
     const steps = [
-      ...(isManaged ? [await disableStep(guest, byHand, context)] : []),
+      ...(isManaged ? [await disableInHaStep(guest, byHand, context)] : []),
       ...paused.filter(({ disabled }) => !disabled).map((job) => pauseStep(job, from)),
       ...held.steps,
       nodeProgramStep(move, { name: 'move', says: `Moving the configuration of ${label} from ${on} to ${to}` }),
@@ -139,6 +145,14 @@ export async function planBackToDisks(
   });
 }
 
+/** The disks that an earlier recovery has kept may have the names of the present ones, and are no copy of those. */
+async function withoutKeptDisks(guest: GuestDetail, found: MissingDisks, context: PlanContext): Promise<MissingDisks> {
+  const kept = await readKeptElsewhere(guest, context);
+  const hasSameName = (volid: string) => guest.volumes.some((disk) => isSameVolume(disk.volid, volid));
+  const keepers = kept.filter(({ volids }) => volids.some(hasSameName)).map(({ aside }) => aside.node);
+  return { ...found, complete: found.complete.filter((node) => !keepers.includes(node)) };
+}
+
 /** Lists the nodes with all its disks, the newest data first. */
 async function rankHolders(
   { vmid, type, node: from }: Guest,
@@ -162,21 +176,9 @@ async function rankHolders(
     .sort((a, b) => Number(a.isReplica) - Number(b.isReplica) || (b.taken ?? 0) - (a.taken ?? 0));
 }
 
-function chooseHolder(
-  { node: on, vmid }: Guest,
-  holders: readonly DiskHolder[],
-  named: string | undefined,
-  { unreachable }: MissingDisks,
-): DiskHolder {
+/** There is at least one holder. */
+function chooseHolder(holders: readonly DiskHolder[], named: string | undefined): DiskHolder {
   const [best, second] = holders;
-  if (!best) {
-    const restore = cardText`restore its last backup: ${asCode(`{root}backup list vmid:${vmid}`)}`;
-    let next = restore;
-    if (unreachable.length > 0)
-      next = cardText`bring ${unreachable.join(' and ')} back; if that is impossible, ${next}`;
-    const why = `Neither ${on} nor another node that is up has all its disks`;
-    return throwRefusal('conflict', { why, next, needs: unreachable, otherwise: cardText`You can ${restore}` });
-  }
   const next = `choose ${holders.map(({ node }) => `target:${node}`).join(' or ')}`;
   if (named !== undefined) {
     const why = `${named} does not have all its disks, or cannot be asked`;
@@ -187,7 +189,7 @@ function chooseHolder(
       why: 'Several nodes have disks of this guest, and nothing shows which are newer',
       next,
     });
-  return best;
+  return best!;
 }
 
 function describeAge(holder: DiskHolder, isLeftByHa: boolean, context: PlanContext): string {
@@ -210,16 +212,4 @@ function newerDataDangers(nodes: readonly string[]): readonly PlanDanger[] {
   if (nodes.length === 0) return [];
   const says = `${nodes.join(' or ')} may have newer data. A later move of the guest there overwrites it.`;
   return [{ code: 'newer-copy', says }];
-}
-
-/** Only `disabled` ends the state error, and only a stopped guest is followed to another node (pve-ha-manager 5.2). */
-async function disableStep(guest: GuestDetail, byHand: string, context: PlanContext): Promise<PlannedStep> {
-  const work = setHaResourceCall(guest, { state: 'disabled' }, await chooseHaChannel(context, guest, byHand));
-  const step = haStep('disable', `Disabling ${guestLabel(guest)} in HA`, work);
-  await dryRunFirstHaStep([step], context);
-  return {
-    ...step,
-    settle: { probe: { kind: 'ha-stopped', sid: haSid(guest) }, seconds: 2 * MINUTE },
-    stays: `${guestLabel(guest)} may still be disabled in HA.`,
-  };
 }
