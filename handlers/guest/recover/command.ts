@@ -96,7 +96,7 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
     previewOfSeveral,
     result: (plan, run) => withLastWords(result(type, plan, run), [{ plan }]),
     resultOfSeveral: (done) => withLastWords(resultOfSeveral(done), done),
-    failedResult: (plan, run) => (isFromBackup(plan) ? failedRestoreCard : failedStartCard)(plan, run),
+    failedResult: failedCard,
     progress: afterEarlyEnd,
   });
 }
@@ -107,9 +107,12 @@ function withLastWords(card: CardWithOffers, done: readonly { readonly plan: Pla
   return withReceiveWarning({ ...card, ...offers }, done);
 }
 
+const failedCard = (plan: Plan<RecoverIntent>, run: RunRecord) =>
+  (isFromBackup(plan) ? failedRestoreCard(plan, run) : undefined) ?? failedStartCard(plan, run);
+
 function afterEarlyEnd(plan: Plan<RecoverIntent>, run: RunRecord) {
   if (RUNNING_STATES.includes(run.state)) return undefined;
-  if (isFromBackup(plan) && failedRestoreCard(plan, run)) return undefined;
+  if (isFromBackup(plan) && failedCard(plan, run)) return undefined;
   const lines = whereaboutsLines(plan, run);
   return lines.length > 0 ? { lines } : adviceAfterGivingBack(plan, run);
 }

@@ -42,6 +42,8 @@ type RestoreIntent = {
   readonly older?: string;
   /** The guest's node is up. Its pool has failed, or no longer has the disks. */
   readonly lostPool?: 'failed' | 'empty';
+  /** HA has moved the guest's config to this node, which lacks its disks. */
+  readonly movedTo?: string;
   /** HA had the guest, and ignores it from now on. */
   readonly ignoredInHa?: true;
   /** What the restored guest lacks. It is then not started. */

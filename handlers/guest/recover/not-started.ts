@@ -47,7 +47,10 @@ export function failedStartCard(plan: Plan<RecoverIntent>, run: RunRecord): Card
   const { id: vmid, name } = plan.target;
   const start = rowOf(run, 'start');
   if (!obstacles || start?.state !== 'failed') return undefined;
-  const giveBack = asCode(`mv ${configOn(to, plan)} ${configOn(from, plan)}`);
+  const toWait =
+    plan.intent.backup === undefined
+      ? cardText`To wait for ${from} instead, and only if the guest has never run on ${to}: ${asCode(`mv ${configOn(to, plan)} ${configOn(from, plan)}`)}`
+      : cardText`Once ${from} is back, this returns to its own disks: ${commandText('recover', { vmid, target: from })}`;
   const says = cardText`add what is missing on ${to} or change the guest, then ${commandFor(plan, 'start')}`;
   return {
     title: `Start FAILED: ${vmid} ${name} is stopped on ${to}`,
@@ -58,7 +61,7 @@ export function failedStartCard(plan: Plan<RecoverIntent>, run: RunRecord): Card
       ...uncheckedReceiveLines(uncheckedMoves(plan)),
       nextStep({ id: 'start-guest', says, needs: [] }),
       ...repairLines(plan),
-      cardText`To wait for ${from} instead, and only if the guest has never run on ${to}: ${giveBack}`,
+      toWait,
     ],
     offers: [{ label: `Start ${vmid}`, command: `${GUEST_NOUN[typeOf(plan)]} start`, options: { vmid } }],
   };

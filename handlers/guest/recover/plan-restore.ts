@@ -33,6 +33,7 @@ import type { GuestReplica } from './replicas.ts';
 import { type Claim, placeRestore, readPossiblePlaces, unpackedSize } from './restore-place.ts';
 import { describeTestOf, type RestoreSource, readLostConfig, readRestoreSource } from './restore-source.ts';
 import { recoveryRestoreSteps } from './restore-steps.ts';
+import { findTiesToOldNode } from './start-obstacles.ts';
 
 /** A guest without a replica or shared disks comes back from its newest good backup, under its own number. */
 
@@ -158,7 +159,7 @@ export function needsOfRestore(
   throw new Error(`A backup was read, but the way back is ${comeback.way}`);
 }
 
-/** A new and empty pool takes its guests back. Beside a failed one, other nodes come first, since they have its like. */
+/** A new and empty pool takes its guests back. Beside a failed one, other nodes come first, unless the guest needs its own. */
 async function readPlacesWithoutDrives(guest: Guest, source: RestoreSource, where: RestorePlaces, context: Context) {
   const { failedStorages = [], lostPool } = where;
   // Proxmox reports a failed storage as active for five more minutes, and a failed thin pool for ever.
@@ -169,7 +170,9 @@ async function readPlacesWithoutDrives(guest: Guest, source: RestoreSource, wher
       return storages.map((one) => (failedStorages.includes(one.id) ? { ...one, active: false } : one));
     },
   });
-  const rankOfOwnNode = lostPool === undefined ? 0 : { empty: -1, failed: 1 }[lostPool];
+  const { devices = [], snippets = [] } = setupOfLostGuest(source.lost);
+  const isTiedToNode = devices.length + snippets.length > 0;
+  const rankOfOwnNode = lostPool === undefined ? 0 : { empty: -1, failed: isTiedToNode ? -1 : 1 }[lostPool];
   const places = await readPossiblePlaces(guest, source, { ...context, everything });
   const withDrives = places.map(async (place) => {
     const { removal, obstacle } = await planAroundOldDrive(guest, place, source, context);
@@ -232,7 +235,14 @@ export async function planRestore(
   const age = describeBackupAge(backup, context);
   const { lostPool, staysIgnored, beforeStart } = runningNode ?? {};
   const aside = recordOfOldDisks(setAsideOf(reader.name, { ...guest, node: from }, lost, until), chosen);
-  const stepsFrame = { aside, setAsideOn: runningNode ? guest.node : to, whileOff, beforeStart };
+  const obstacles = to === from ? undefined : await findTiesToOldNode(guest, to, lost, context);
+  const stepsFrame = {
+    aside,
+    setAsideOn: runningNode ? guest.node : to,
+    whileOff,
+    beforeStart,
+    mayNotStart: !!obstacles,
+  };
   return {
     target: guestTarget(guest, { identity: setup.mac }),
     title: `Restore ${guestLabel(guest)} on ${to}${to === from ? '' : ` instead of ${from}`}`,
@@ -241,6 +251,8 @@ export async function planRestore(
       ...{ backup: backup.volid, at: backup.at, until, older },
       ...(lacks.length > 0 && { lacks }),
       ...(lostPool && { lostPool }),
+      ...(obstacles && { obstacles }),
+      ...(guest.node !== from && { movedTo: guest.node }),
       ...(staysIgnored && { ignoredInHa: true }),
     },
     recovery: { source: 'backup', startOrder: setup.startup },

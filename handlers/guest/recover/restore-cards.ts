@@ -64,8 +64,12 @@ export function restoredLines(plan: Recovery): readonly CardText[] {
   const kept = lostPool === 'empty' ? [] : [`${from} keeps the old disks, and no longer starts from them.`];
   if (ignoredInHa) kept.push('HA ignores it while those exist.');
   if (!lacks) return kept;
-  const says = cardText`add ${lacks.join(', ')} as root, then ${commandText('start', { vmid: plan.target.id })}`;
-  return [...kept, nextStep({ id: 'start-guest', says, needs: [] })];
+  const vmid = plan.target.id;
+  const stays = `It stays off, also at the next boot, since it lacks ${lacks.join(', ')}.`;
+  if (lostPool === 'empty') return [...kept, stays];
+  const back = lostPool ? `the pool of ${from} is repaired` : `${from} is back`;
+  const says = cardText`once ${back}, go back to its own disks: ${commandText('recover', { vmid, target: from })}`;
+  return [...kept, stays, nextStep({ id: 'back-to-own-disks', says, needs: [] })];
 }
 
 /** Says where a guest is whose run has ended half way. */
@@ -77,6 +81,8 @@ export function whereaboutsLines(plan: Recovery, run: RunRecord): readonly CardT
   if (rowOf(run, STARTED_AT_HOME_ROW)?.state === 'done')
     return [`${label} runs on ${from} again, from its own disks.`, ...leftover];
   if (!isFromBackup(plan) || aside?.state === 'in-doubt' || aside?.state === 'intent') return [];
+  if (plan.intent.movedTo && aside?.state !== 'undone' && aside?.state !== 'done')
+    return [`${label} is still on ${plan.intent.movedTo}, without its disks.`];
   if (aside?.state !== 'done') return [`${label} belongs to ${from} as before, with its own disks.`, ...leftover];
   const setAside = `its own configuration is set aside on ${from}`;
   const vmid = plan.target.id;

@@ -26,6 +26,8 @@ export interface RestoreStepsFrame {
   /** The node whose program sets the config aside: that of the restore, unless the guest's own is up. */
   readonly setAsideOn: string;
   readonly whileOff?: OffNode | undefined;
+  /** If its start fails, it stays on its new node, since only there can its settings be changed. */
+  readonly mayNotStart?: boolean;
   /** These steps come right before the start. */
   readonly beforeStart?: readonly PlannedStep[] | undefined;
 }
@@ -39,7 +41,7 @@ export type StepsChoice = Pick<
 export function recoveryRestoreSteps(
   guest: Guest,
   chosen: StepsChoice,
-  { aside, setAsideOn, whileOff, beforeStart = [] }: RestoreStepsFrame,
+  { aside, setAsideOn, whileOff, beforeStart = [], mayNotStart }: RestoreStepsFrame,
   context: Pick<PlanContext, 'asker' | 'zone'>,
 ): readonly PlannedStep[] {
   const { archived, backup, drives, lacks, lost, oldDriveRemoval, place, reattached } = chosen;
@@ -53,7 +55,10 @@ export function recoveryRestoreSteps(
   const lack = lacks.length > 0 && { lacks, hadOnboot: onboot };
   const contents = keptContentsStep(aside, { ...contentsBesideBackup(kept, backup, archived), ...lack });
   const attachments = reattached.map((key) => reattachDiskStep(restored, { key, line: lost.config[key] ?? '' }, true));
-  const start = [...beforeStart, { ...startStep(restored), whileOff }];
+  const stays = mayNotStart && {
+    sparesRest: `${guestLabel(guest)} stays on ${place.node}, also when ${aside.node} returns.`,
+  };
+  const start = [...beforeStart, { ...startStep(restored), whileOff, ...stays }];
   return [
     // The node deletes the drive only while a VM of another node has it.
     ...(oldDriveRemoval ? [oldDriveRemoval] : []),

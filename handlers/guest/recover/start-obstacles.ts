@@ -1,5 +1,6 @@
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
+import type { LostGuest } from '../../../src/core/node-program/nodes.ts';
 import { setConfigKey } from '../../../src/core/operations/guest/config.ts';
 import type { PlanDangerCode } from '../../../src/core/plans/danger-codes.ts';
 import type { PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
@@ -28,7 +29,11 @@ export type StartObstacles = {
 
 const DOUBTS: readonly PlanDangerCode[] = ['bridge-unknown', 'devices', 'medium', 'snippet', 'tied-to-node'];
 
-export async function planAroundObstacles(guest: Guest, { node, guest: lost }: GuestReplica, context: PlanContext) {
+export async function planAroundObstacles(
+  guest: Guest,
+  { node, guest: lost }: Pick<GuestReplica, 'node' | 'guest'>,
+  context: PlanContext,
+) {
   const { everything } = context;
   const judge = async (config: typeof lost.config) =>
     (await checkCanBeRecoveredOn([node], guest, { ...lost, config }, everything)).get(node) ?? NO_OBJECTION;
@@ -67,6 +72,14 @@ export async function planAroundObstacles(guest: Guest, { node, guest: lost }: G
     bridge: bridges?.length === 1 && !lacks(`vlan:${bridges[0]!}`) ? bridges[0] : undefined,
   };
   return { steps, dangers, obstacles };
+}
+
+/** The snippets and devices that a restored guest may miss on its new node. Another backup would not help with those. */
+export async function findTiesToOldNode(guest: Guest, node: string, lost: LostGuest, context: PlanContext) {
+  const { snippets = [], devices = [] } = setupOfLostGuest(lost);
+  if (snippets.length + devices.length === 0) return undefined;
+  const ties = (await planAroundObstacles(guest, { node, guest: lost }, context)).obstacles?.ties ?? [];
+  return ties.length > 0 ? ({ drives: [], cards: [], ties } satisfies StartObstacles) : undefined;
 }
 
 const keysOf = (settings: readonly { readonly key: string }[]) => [...new Set(settings.map(({ key }) => key))].sort();

@@ -17,17 +17,15 @@ export function describeComeback(comeback: Comeback): string {
     case 'approval':
       return `recover ${typeof comeback.source === 'string' ? 'starts' : 'restores'} it with one approval.`;
     case 'root':
-      return `It needs root: ${lowerFirst(comeback.why)}.`;
+      return `It needs root. ${comeback.why}.`;
     case 'after':
       return `${comeback.why}. Once that runs again: ${describeComeback(comeback.afterwards)}`;
     case 'unknown':
-      return `Whether it comes back is unknown: ${lowerFirst(comeback.why)}.`;
+      return `Whether it comes back is unknown. ${comeback.why}.`;
     case 'none':
       return `${comeback.why}.`;
   }
 }
-
-const lowerFirst = (sentence: string): string => sentence.replace(/^[A-Z](?=[a-z ])/, (first) => first.toLowerCase());
 
 type Judged = Pick<StuckAfterOutage, 'member' | 'comeback'>;
 
@@ -35,7 +33,7 @@ const namesOf = (fates: readonly Judged[]): string => briefList(fates.map(({ mem
 
 /** The lines of the card about the guests that no node has a copy of. */
 export function comebackLines(stuck: readonly Judged[]): readonly CardText[] {
-  const { approval = [], root = [], after = [] } = Object.groupBy(stuck, ({ comeback }) => comeback.way);
+  const { approval = [], root = [], after = [], unknown = [] } = Object.groupBy(stuck, ({ comeback }) => comeback.way);
   const needRoot = [...root, ...after.filter(({ comeback }) => lastStepOf(comeback).way === 'root')];
   const hasCause = (cause: string) =>
     stuck.filter(({ comeback }) => comeback.way === 'none' && comeback.cause === cause);
@@ -55,6 +53,7 @@ export function comebackLines(stuck: readonly Judged[]): readonly CardText[] {
     hasCause('server'),
     'The storage of their backups or disks is unreadable then, since its server is down with them',
   );
+  say(unknown, 'It is unknown whether these come back');
   say(hasCause('lacks'), 'Their backups lack a disk');
   say(hasCause('partly-shared'), 'Only a copy is possible, since they have local and shared disks');
   say(hasCause('number'), 'The datacenter option next-id keeps these from being restored');

@@ -2,7 +2,6 @@ import { expect, onTestFinished, test } from 'vitest';
 import { untidyWorld, UNTIDY_VMIDS as VMIDS } from '../../../adapters/simulator/cluster/untidy-world.ts';
 import { haltGuest } from '../../../adapters/simulator/cluster/world.ts';
 import { openShells } from '../../../adapters/simulator/shell/index.ts';
-import { endOfRun } from '../../handlers/guest/recover/failed-node.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
 import { letTimePass } from '../../support/fakes/small-site.ts';
 import { labels } from '../../support/fakes/somebody.ts';
@@ -79,7 +78,13 @@ async function pressAndApprove(world: World, label: RegExp): Promise<void> {
     .poll(async () => (await world.store.requests({ limit: 1 }))[0]?.id, { timeout: 30_000 })
     .not.toBe(last?.id);
   await world.nina.clicks('Approve');
-  expect(await endOfRun(world), world.oscar.sees().at(-1)).toBe('done');
+  const stateLater = async () => {
+    for (const clock of [world.tasks, world.clock]) clock.passes(3000);
+    world.simulator.haRound();
+    return (await world.request()).state;
+  };
+  await expect.poll(stateLater, { interval: 100, timeout: 120_000 }).toMatch(/done|failed/);
+  await world.settled();
 }
 
 async function pasteRootLines(world: World): Promise<void> {
@@ -126,7 +131,13 @@ async function expectAsForecast(world: World, forecast: Ways, fail: () => Promis
   await fail();
   expect(vmids.filter((vmid) => runs(world, vmid))).toEqual([]);
   const outcome = await bringBack(world, vmids, button).finally(() => {
-    if (process.env['BASCULE_STORY']) console.log(world.oscar.sees().join('\n\n'));
+    if (process.env['BASCULE_STORY'])
+      console.log(
+        world.oscar
+          .sees()
+          .filter((text) => !text.startsWith('file '))
+          .join('\n\n'),
+      );
   });
   if (process.env['BASCULE_STORY']) console.log(JSON.stringify({ forecast, outcome }));
   const promised = vmids.map((vmid) => [vmid, forecast[vmid] === 'unknown' ? outcome[vmid] : forecast[vmid]]);

@@ -139,6 +139,7 @@ export function adviceToReachDisks(guest: GuestName, missing: MissingDisks, must
       says: `start ${from}, and delete nothing there.`,
       needs: [from],
       otherwise: waits,
+      command: { label: `Restore ${guest.vmid} from backup`, command, options: { vmid: options.vmid } },
     };
   }
   const jobs = guestPart(guest, copies.map(({ job }) => job).join(', '));

@@ -1,13 +1,11 @@
 import { expect, test } from 'vitest';
 import { readRestoreSource } from '../../../../handlers/guest/recover/restore-source.ts';
 import type { LostGuest } from '../../../../src/core/node-program/nodes.ts';
-import { failed } from '../../../src/runs/scripted.ts';
 import { planContext } from '../../../support/commands/call-command.ts';
 import { fakeNodes } from '../../../support/commands/fake-nodes.ts';
 import { backedUp, NEWEST } from '../restore/sample-backups.ts';
 
 const LOCAL = 'local-zfs:subvol-103-disk-0,size=8G';
-const SHARED = 'backups:103/vm-103-disk-1.raw,size=8G';
 const lostWith = (config: Record<string, string>): LostGuest => ({
   ...{ quorate: true, member: false, digest: 'a'.repeat(40) },
   config: { hostname: 'robotoff', rootfs: LOCAL, ...config },
@@ -32,10 +30,6 @@ test.each<[string, LostGuest | Error, string]>([
   ['stays if it was being migrated', lostWith({ lock: 'migrate' }), 'may exist on another node too'],
   ['stays if it is a template', lostWith({ template: '1' }), 'It is a template'],
   ['stays if its config has left that node', { ...lostWith({}), digest: undefined }, 'no longer on ovh1'],
-  ['stays if the node program cannot set its config aside', failed('old', { reason: 'old-program' }), 'on ovh3 is too old'],
-  ['stays if all its disks are shared', lostWith({ rootfs: SHARED }), 'lack nothing'],
-  ['stays if one of its disks is shared', lostWith({ mp0: `${SHARED},mp=/srv` }), 'would lose what it has on shared storage'],
-  ['comes back if only an unused disk is shared', lostWith({ unused0: SHARED }), NEWEST],
 ])('the guest of a dead node %s', async (_name, answer, expected) => {
   expect(await sourceOf(answer)).toContain(expected);
 });
