@@ -1,3 +1,5 @@
+import type { ReplicationJob } from '../../../src/core/cluster/cluster.ts';
+import type { OffNode, PlannedStep } from '../../../src/core/plans/plan.ts';
 import type { HaHold } from '../../replication/lost-changes/keep-steps.ts';
 import type { NodeSeenOff } from './proof.ts';
 import type { StartObstacles } from './start-obstacles.ts';
@@ -49,3 +51,24 @@ type RestoreIntent = {
   /** What the restored guest lacks. It is then not started. */
   readonly lacks?: readonly string[];
 };
+
+/** What the plan of a guest is built into, whatever its source. */
+export interface RecoveryFrame {
+  readonly jobs: readonly ReplicationJob[];
+  /** These steps come first. They disable the jobs, and take the guest from HA. */
+  readonly pauses: readonly PlannedStep[];
+  /** It is undefined if no node is off. */
+  readonly whileOff?: OffNode;
+  readonly proven: Pick<RecoverIntent, 'proof' | 'seenAt'>;
+  /** It is there if the node that has the guest's config is up. */
+  readonly runningNode?: RunningNode;
+}
+
+interface RunningNode {
+  /** The config is kept under this node. */
+  readonly home: string;
+  readonly lostPool: RecoverIntent['lostPool'];
+  readonly isManaged: boolean;
+  readonly staysIgnored: boolean;
+  readonly beforeStart: readonly PlannedStep[] | undefined;
+}

@@ -24,8 +24,7 @@ import { readSetAside, type SetAside } from '../../../src/core/store/set-aside.t
 import { formatDayNear } from '../../../src/core/text/format.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { setupOfLostGuest } from './guest-config.ts';
-import type { RecoverIntent } from './intent.ts';
-import type { RecoveryFrame } from './plan-restore.ts';
+import type { RecoverIntent, RecoveryFrame } from './intent.ts';
 import { readLostConfig } from './restore-source.ts';
 
 /** In a second outage, the disks that the first one has left on another node may be newer than the backup. */

@@ -27,16 +27,11 @@ import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { pauseStep } from '../../replication/lost-changes/keep-steps.ts';
 import { planReceiveEnd } from '../../replication/receives/receive.ts';
+import { type ChosenRestore, chooseRestore } from './choose-restore.ts';
 import { readLastSeenGuest, setupOfLostGuest } from './guest-config.ts';
-import type { RecoverIntent, RecoveryRequest } from './intent.ts';
+import type { RecoverIntent, RecoveryFrame, RecoveryRequest } from './intent.ts';
 import { planFromKeptDisks, readKeptElsewhere } from './newer-kept-disks.ts';
-import {
-  type ChosenRestore,
-  chooseRestore,
-  newerBackupThanReplica,
-  planRestore,
-  type RecoveryFrame,
-} from './plan-restore.ts';
+import { newerBackupThanReplica, planRestore } from './plan-restore.ts';
 import { requireNodeUnreachable, requireNotManagedByHa, requireProofNodeIsOff, requireQuorum } from './proof.ts';
 import { chooseCopy, type GuestReplica, type NoCopy, possibleTargets } from './replicas.ts';
 import { planAroundObstacles } from './start-obstacles.ts';

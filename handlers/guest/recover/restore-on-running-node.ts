@@ -10,10 +10,10 @@ import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { chooseHaChannel, dryRunFirstHaStep } from '../../ha/settings/preconditions.ts';
 import { requireUnlocked } from '../../operations/preconditions.ts';
 import type { MissingDisks } from '../missing-disks.ts';
+import { chooseRestore, type RestorePlaces } from './choose-restore.ts';
 import { readLastSeenGuest } from './guest-config.ts';
-import type { RecoverIntent, RecoveryRequest } from './intent.ts';
+import type { RecoverIntent, RecoveryFrame, RecoveryRequest } from './intent.ts';
 import { assertNoJobBeingRemoved, pauseUnlessGivenUp, planFromBackup } from './plan.ts';
-import { chooseRestore, type RecoveryFrame, type RestorePlaces } from './plan-restore.ts';
 import { requireNodeUnreachable, requireProofNodeIsOff } from './proof.ts';
 import { possibleTargets } from './replicas.ts';
 

@@ -12,8 +12,8 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { SetAside } from '../../../src/core/store/set-aside.ts';
 import { formatIsoDateTime } from '../../../src/core/text/format.ts';
 import { disksOnStorages, restoredDiskSetting } from '../restore/copy-parameters.ts';
+import type { ChosenRestore } from './choose-restore.ts';
 import { setupOfLostGuest } from './guest-config.ts';
-import type { ChosenRestore } from './plan-restore.ts';
 import { emptyDriveStep } from './start-obstacles.ts';
 
 /**

@@ -134,12 +134,16 @@ function placeOn(node: Node, { detail }: RecoveryGuest, backup: NewestBackup, af
   const need = sumOfNeeds([needOn(storage, detail.volumes, backup), ...(earlier ? [earlier] : [])]);
   const { against, risks } = checkCanRunOn(arrivingRestarted(detail, false), node, holdings);
   const obstacle = against.find((one) => !NO_OBSTACLES.includes(obstacleKind(one)));
-  const doubt = to === detail.node ? undefined : risks.find(({ code }) => code === 'snippet');
+  const mayLackSnippet = to !== detail.node && risks.some(({ code }) => code === 'snippet');
   const mayNotFit = (judgeRestoreRoom(storage, [need]) ?? 'fits') !== 'fits';
   const needsMemory = detail.type === 'qemu' && to !== detail.node;
   let hindrance: Hindrance | undefined;
   if (obstacle) hindrance = { why: obstacle.why, isCertain: true };
-  else if (doubt) hindrance = { why: doubt.says.replace(/\.$/, ''), isCertain: false };
+  else if (mayLackSnippet)
+    hindrance = {
+      why: `It starts only if ${to} has its hook script and snippets, which the bot cannot see`,
+      isCertain: false,
+    };
   else if (mayNotFit) hindrance = { why: `Its disks may not fit into ${storage.id} of ${to}`, isCertain: false };
   else if (needsMemory && (detail.memoryTotal ?? 0) > (freeMemory.get(to) ?? Infinity))
     hindrance = { why: `${to} may have too little memory for it`, isCertain: false };

@@ -58,6 +58,8 @@ export interface StuckAfterOutage {
   readonly astray?: true;
   /** A node that HA may choose may have old disks of it, from which it would start. */
   readonly mayStartOld?: boolean;
+  /** What keeps HA, or a person, from starting it, other than that its disks are missing. `why` then says the same. */
+  readonly start?: Pick<ComebackFacts, 'ha' | 'copy' | 'place'>;
   /** Where its backup can be restored, and how. */
   readonly to?: string;
   readonly lines?: readonly string[];
@@ -68,10 +70,7 @@ type Fate = StartedByHa | StartedByHand | StuckAfterOutage;
 /** A fate before the judge has been asked. */
 type Path = Omit<StartedByHa, 'comeback'> | Omit<StartedByHand, 'comeback'> | StuckPath;
 
-interface StuckPath extends Omit<StuckAfterOutage, 'comeback'> {
-  /** What keeps HA, or a person, from starting it, other than that its disks are missing. */
-  readonly start?: Pick<ComebackFacts, 'ha' | 'copy' | 'place'>;
-}
+type StuckPath = Omit<StuckAfterOutage, 'comeback'>;
 
 export interface PoolForecast {
   readonly node: string;

@@ -23,7 +23,7 @@ test.each([
 test('the storage of a pool whose metadata has run out stays online, with nothing used', () => {
   const { pools, storage } = openHost();
   pools.fillMetadata('pve', 100);
-  expect([storage.offline, pools.reportedUse('pve', storage)]).toEqual([false, 0]);
+  expect([pools.activationError('pve', storage.id), pools.reportedUse('pve', storage)]).toEqual([undefined, 0]);
 });
 
 test.each([
