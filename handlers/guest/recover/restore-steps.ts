@@ -60,14 +60,13 @@ export function recoveryRestoreSteps(
   };
   const start = [...beforeStart, { ...startStep(restored), whileOff, ...stays }];
   return [
-    // The node deletes the drive only while a VM of another node has it.
-    ...(oldDriveRemoval ? [oldDriveRemoval] : []),
     {
       ...hold,
       undo: hold.undo?.map((undo) => ({ ...undo, ifAtHome })),
       stays: `The number of ${guestLabel(guest)} stays reserved for it.`,
     },
     { ...setAside, whileOff },
+    ...(oldDriveRemoval ? [{ ...oldDriveRemoval, goesWith }] : []),
     { ...unpackStep(restored, chosen, context), goesWith },
     { ...contents, secures: true, goesWith },
     { ...releaseNumberStep(aside), secures: true },
