@@ -1,6 +1,7 @@
 import { guestTypeOfBackup } from '../core/backups/backup-owner.ts';
+import { howToAddKey, isKeyFailure } from '../core/backups/missing-key.ts';
 import type { Backup, ClusterReader, Guest, GuestType } from '../core/cluster/cluster.ts';
-import { fail, unlessFailed } from '../core/failure.ts';
+import { Failed, fail, unlessFailed } from '../core/failure.ts';
 import type { PolicyJudge } from '../core/people/policy.ts';
 import { asOptional } from '../core/waiting/bystanders.ts';
 import { guestResource, type PolicyScene, policyQuestion } from './policy-questions.ts';
@@ -16,12 +17,16 @@ const typeOf = ({ volid }: Backup): GuestType => guestTypeOfBackup(volid);
 /** A number means the guest that this cluster had, and that of another cluster only where there was none. */
 const otherClustersLast = ({ owner }: Backup): number => Number(owner === 'another-cluster');
 
-/** Finds destroyed guests: all, or by number or name. A name is searched in the notes of backups, and confirmed in the backup. */
+/**
+ * Finds destroyed guests: all, or by number or name. A name is searched in the notes of backups, and confirmed in the
+ * backup. The storages that lack the key of some backup are added to `withoutKey`.
+ */
 export async function findDestroyedGuests(
   reader: ClusterReader,
   nodes: readonly string[],
   wanted: string | undefined,
   type: GuestType | undefined,
+  withoutKey = new Set<string>(),
 ): Promise<readonly Guest[]> {
   const typed = wanted?.trim().toLowerCase();
   const unreadable = new Set<string>();
@@ -33,18 +38,32 @@ export async function findDestroyedGuests(
       String(backup.vmid) === typed ||
       (typed !== '' && backup.notes?.toLowerCase().includes(typed)));
   const newest = new Map<number, BackupOnNode>();
-  const fitting = (await listBackups(reader, nodes, unreadable)).filter(fits);
+  const all = await listBackups(reader, nodes, unreadable);
+  const fitting = all.filter(fits);
   for (const backup of fitting.sort((a, b) => otherClustersLast(a) - otherClustersLast(b) || b.at - a.at)) {
     if (backup.at > 0 && !newest.has(backup.vmid)) newest.set(backup.vmid, backup);
   }
   const found: Guest[] = [];
   for (const backup of newest.values()) {
-    const guest = await readGuestFromBackup(reader, backup);
+    const guest = await readGuestFromBackup(reader, backup, withoutKey);
     if (guest && [undefined, String(guest.vmid), guest.name.toLowerCase()].includes(typed)) found.push(guest);
   }
   if (typed === undefined) return found.sort((a, b) => a.vmid - b.vmid);
-  // The answer is the same for the number of a guest that this person may not see.
-  if (found.length > 0 || unreadable.size === 0 || !/^\d+$/.test(typed)) return found;
+  if (found.length > 0) return found;
+  // These answers are the same for a guest that this person may not see.
+  const encrypted = all
+    .filter(({ isEncrypted, vmid }) => isEncrypted && !existing.has(vmid))
+    .sort((a, b) => b.at - a.at);
+  for (const [storage, [backup]] of Map.groupBy(encrypted, (one) => one.storage))
+    if (backup && !withoutKey.has(storage)) await openBackup(reader, backup, withoutKey);
+  const [storage] = [...withoutKey].sort();
+  if (storage)
+    fail('unavailable', {
+      what: `No guest ${typed} can be found`,
+      why: `Storage ${storage} has encrypted backups, but not their key. If the guest has a backup there, nobody can read it`,
+      next: `check the spelling. To read such a backup, ${howToAddKey(storage)}`,
+    });
+  if (unreadable.size === 0 || !/^\d+$/.test(typed)) return found;
   return fail('unavailable', {
     what: `There is no guest ${typed}`,
     why: `If it was destroyed, its backups may be on ${[...unreadable].sort().join(', ')}, which cannot be read now`,
@@ -81,13 +100,27 @@ async function listBackups(reader: ClusterReader, nodes: readonly string[], unre
  * Resolves undefined if the number is still taken, by a template or by a guest that our token may not see. It does so too
  * if the backup cannot be read, since nobody can then say who may see that guest.
  */
-async function readGuestFromBackup(reader: ClusterReader, backup: BackupOnNode): Promise<Guest | undefined> {
-  const { node, vmid, volid } = backup;
+async function readGuestFromBackup(
+  reader: ClusterReader,
+  backup: BackupOnNode,
+  withoutKey: Set<string>,
+): Promise<Guest | undefined> {
+  const { node, vmid } = backup;
   if (!(await reader.vmidFree(vmid))) return undefined;
-  const archived = await tryRead(() => reader.backupGuest(node, volid));
+  const archived = await openBackup(reader, backup, withoutKey);
   if (!archived?.name) return undefined;
   const { name, tags = [] } = archived;
   return { vmid, type: typeOf(backup), name, node, status: 'unknown', tags, template: false };
+}
+
+async function openBackup(reader: ClusterReader, { node, storage, volid }: BackupOnNode, withoutKey: Set<string>) {
+  try {
+    return await asOptional(() => reader.backupGuest(node, volid));
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    if (isKeyFailure(error.failure)) withoutKey.add(storage);
+    return undefined;
+  }
 }
 
 function tryRead<T>(read: () => Promise<T>): Promise<T | undefined> {

@@ -1,3 +1,4 @@
+import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import {
   type ChangeCommand,
   defineCommand,
@@ -17,10 +18,12 @@ import { restoredCopyPreview, restoredCopyResult } from './copy-cards.ts';
 import { overwriteProgress, restoredButNotStartedCard } from './early-ends.ts';
 import { restoreInPlacePreview, restoreInPlaceResult } from './in-place-cards.ts';
 import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
-import { planRestoreAsCopy } from './plan-copy.ts';
+import { findSkippedTwinBackup } from './pick-backup.ts';
+import { planRestoreAsCopy, type RestoreRequest } from './plan-copy.ts';
 import { planRestoreInPlace } from './plan-in-place.ts';
 import { withOldDisksKept } from './set-aside.ts';
 import { assertMayBeInList, withRoomForAll } from './several-guests.ts';
+import { isOfStaleTwin } from './twin-backups.ts';
 
 /** Defines `ct restore` and `vm restore`. A copy is planned in `plan-copy.ts`, and `overwrite:yes` in `plan-in-place.ts`. */
 
@@ -50,6 +53,31 @@ const BY_TYPE = {
 
 /** Proxmox warns of the raw lines that it leaves out, and lists them. */
 const SKIPPED_LINES = /^(?:skipping custom lxc options|lxc\.)/;
+
+/** Notes the request for a twin's newer backup. One that arrives while this request waits asks for no new approval. */
+async function withTwinRestore(
+  plan: PlanBody<GuestRestoreIntent>,
+  guest: Guest,
+  { vmid: _, confirm: __, from, ...asked }: RestoreRequest & { readonly confirm?: number | undefined },
+  context: PlanContext<GuestRestoreIntent>,
+): Promise<PlanBody<GuestRestoreIntent>> {
+  const { intent } = plan;
+  let twinRestore = context.previous?.intent.twinRestore;
+  if (!context.previous) {
+    const newer = await findSkippedTwinBackup({ vmid: guest.vmid, at: intent.at }, intent.node, from, context);
+    const typed = Object.entries(asked).flatMap(([name, value]) =>
+      value === undefined ? [] : [[name, asTyped(value)]],
+    );
+    if (newer && !isOfStaleTwin(newer))
+      twinRestore = { ...Object.fromEntries(typed), vmid: String(guest.vmid), from: newer.volid };
+  }
+  return twinRestore ? { ...plan, intent: { ...intent, twinRestore } } : plan;
+}
+
+function asTyped(value: string | boolean): string {
+  if (typeof value === 'string') return value;
+  return value ? 'yes' : 'no';
+}
 
 export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeCommand['aliases']>) {
   const { noun, label, vmid, example } = BY_TYPE[type];
@@ -86,14 +114,24 @@ export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeComma
         });
       if (context.joint) assertMayBeInList(guest, gone, overwrite);
       const request = { ...wanted, gone };
-      if (!overwrite) return withMissingJob(await planRestoreAsCopy(guest, request, context), context);
+      const finish = async (plan: PlanBody<GuestRestoreIntent>) =>
+        withMissingJob(await withTwinRestore(plan, guest, wanted, context), context);
+      if (!overwrite) return finish(await planRestoreAsCopy(guest, request, context));
       let plan = await planRestoreInPlace(guest, request, context);
       if (gone) plan = await withOldDisksKept(await withRoomForAll(plan, guest, context), guest, context);
-      return withMissingJob(plan, context);
+      return finish(plan);
     },
     preview: ({ intent, ...plan }) => {
-      if (isCopyIntent(intent)) return restoredCopyPreview({ ...plan, intent });
-      return restoreInPlacePreview({ ...plan, intent });
+      const card = isCopyIntent(intent)
+        ? restoredCopyPreview({ ...plan, intent })
+        : restoreInPlacePreview({ ...plan, intent });
+      if (!intent.twinRestore) return card;
+      const offer = {
+        label: 'Restore the newer backup instead',
+        command: `${noun} restore`,
+        options: intent.twinRestore,
+      };
+      return { ...card, offers: [offer, ...(card.offers ?? [])] };
     },
     result: ({ intent, ...plan }, run) => {
       if (isCopyIntent(intent))

@@ -20,6 +20,8 @@ export type BaseRestoreIntent = {
   /** Disks whose data the backup does not hold. */
   readonly empty?: readonly string[];
   readonly missingDisk?: string;
+  /** The options of a request for the newer backup of the guest's twin. */
+  readonly twinRestore?: Readonly<Record<string, string>>;
 };
 
 export type CopyIntent = BaseRestoreIntent & {

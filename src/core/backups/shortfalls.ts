@@ -36,7 +36,9 @@ export function disksNotInBackup(disks: readonly Volume[], archived?: ArchivedGu
 const isSameDisk = (one: Volume, other: Volume): boolean =>
   one.volid === other.volid || (one.key === other.key && one.mountpoint === other.mountpoint);
 
-export function otherOwnerDangers({ owner, vmid }: Backup): readonly PlanDanger[] {
+export function otherOwnerDangers({ owner, twin, vmid }: Backup): readonly PlanDanger[] {
+  if (owner && twin?.maker === 'there')
+    return [{ code: 'backup-owner', says: 'The copy of this guest in another cluster has made this backup.' }];
   const texts = {
     'another-cluster': `This backup belongs to a guest that another cluster has under the number ${vmid}.`,
     'earlier-guest': `This backup belongs to an earlier guest with the number ${vmid}.`,

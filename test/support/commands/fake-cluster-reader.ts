@@ -441,7 +441,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       );
       return found[0] ?? fail('not-found', { what: `${wanted} was not found`, why: 'no such guest', next: 'ct list' });
     },
-    guestsLeftInBackups: async () => [],
+    guestsLeftInBackups: async () => ({ guests: [], storagesWithoutKey: [] }),
     findDestroyedGuest: async () => undefined,
     storageUse: (name, storage) => readStorageUse(name, storage, fakeView(world), ({ vmid }) => sees(vmid)),
     async guestDetail({ vmid, node }) {
