@@ -116,7 +116,10 @@ export function withTwinOwners<B extends NotedBackup & Owned>(
   if (!type) return backups;
   const own = twins.find((twin) => twin.cluster === cluster)?.guest;
   const strangers = foreign.filter((one) => one.type === type && !twins.some((twin) => twin.cluster === one.cluster));
-  const mayBeOfStranger = ({ notes }: B) =>
+  const isTwinOnStorage = foreign.some((one) => twins.some((twin) => twin.cluster === one.cluster));
+  // Without a twin there, only a cluster that the bot does not know can have raised a doubt.
+  const mayBeOfStranger = ({ notes, owner }: B) =>
+    (owner !== undefined && !isTwinOnStorage) ||
     strangers.some(
       ({ name }) => notesMention(notes, name) || !twins.some(({ guest }) => notesMention(notes, guest.name)),
     );

@@ -82,9 +82,12 @@ export const haveCommonMac = (one: readonly string[], other: readonly string[]):
 
 type Identity = Pick<GuestHistory, 'type' | 'name'> & { readonly network?: Pick<NetworkMarks, 'macs'> | undefined };
 
-/** For two guests with one number. A dead host cannot be asked for a MAC address, so the name then stands in. */
-export function mayBeTwins(one: Identity, other: Identity): boolean {
+/**
+ * For two guests with one number. A dead host cannot be asked for a MAC address, so the name then stands in, if their
+ * clusters share a backup storage.
+ */
+export function mayBeTwins(one: Identity, other: Identity, shareBackups: boolean): boolean {
   if (one.type !== other.type) return false;
   if (one.network && other.network) return haveCommonMac(one.network.macs, other.network.macs);
-  return one.name.toLowerCase() === other.name.toLowerCase();
+  return shareBackups && one.name.toLowerCase() === other.name.toLowerCase();
 }

@@ -34,8 +34,7 @@ export function judgeNamesake(
   { cluster, lastSeen, history, now, sharesBackups, isAccepted }: Namesake,
 ): Twin | undefined {
   const network = now?.network ?? history?.network;
-  // Without a common backup storage, a name alone is too little.
-  if (!mayBeTwins(guest, { ...lastSeen, network }) || (!network && !sharesBackups)) return undefined;
+  if (!mayBeTwins(guest, { ...lastSeen, network }, sharesBackups)) return undefined;
   const { connectedMacs } = guest.network;
   return {
     cluster,

@@ -81,9 +81,10 @@ export class BackupNeighbours {
     const found: Record<number, readonly TwinOnStorage[]> = {};
     if (!this.hasSeveralClusters) return found;
     await this.#parts.loadMemories();
-    const { sharings } = await this.#findSharings(cluster, storage);
-    if (sharings.length === 0) return found;
-    const ids = new Map([[cluster, storage], ...sharings.map((one) => [one.cluster, one.theirId] as const)]);
+    const { sharings } = await this.#findSharings(cluster);
+    const sharing = new Set(sharings.map((one) => one.cluster));
+    const ids = new Map(sharings.filter(({ ourId }) => ourId === storage).map((one) => [one.cluster, one.theirId]));
+    ids.set(cluster, storage);
     const clusters = this.#parts.clusters.flatMap(({ name }) => {
       const history = this.#parts.historyOf(name);
       return history ? { name, history, access: this.#accessTo(name, ids.get(name)) } : [];
@@ -94,7 +95,9 @@ export class BackupNeighbours {
         return guest ? { cluster: name, guest, backupWindows, windowsSince, access } : [];
       });
       const first = namesakes.find((one) => one.cluster === cluster) ?? namesakes.find((one) => one.access !== 'none');
-      const twins = namesakes.filter((one) => first && (one === first || mayBeTwins(first.guest, one.guest)));
+      const twins = namesakes.filter(
+        (one) => first && (one === first || mayBeTwins(first.guest, one.guest, sharing.has(one.cluster))),
+      );
       if (twins.length > 1) found[vmid] = twins;
     }
     return found;

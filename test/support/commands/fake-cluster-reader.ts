@@ -32,6 +32,7 @@ import type { NextIdRule } from '../../../src/core/pve/next-id.ts';
 import type { BackupRetention } from '../../../src/core/pve/retention.ts';
 import { readStorageUse } from '../../../src/core/pve/volume-use.ts';
 import type { CephSummary } from '../../../src/core/systems/ceph.ts';
+import type { Twin } from '../../../src/core/twins/twin.ts';
 import { copiedAt } from './replication-times.ts';
 
 /** A guest of the fake world; everything a detail adds has a default. */
@@ -98,6 +99,8 @@ export interface FakeWorld {
   serverPruneJobs?: readonly ServerPruneJob[] | 'unread';
   /** Those clusters share the storage `backups`. */
   vmidsOfOtherClusters?: readonly number[];
+  /** Every guest has these copies in other clusters. */
+  twins?: Twin[];
   backupLimit?: number;
   /** By node: the `exclude-path` of its vzdump.conf. */
   excludedPaths?: Record<string, readonly string[]>;
@@ -531,6 +534,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       storageByVmid: new Map(world.vmidsOfOtherClusters?.map((vmid) => [vmid, 'backups'])),
       hasGap: false,
     }),
+    twinsOf: async () => world.twins ?? [],
     vmidFree: async (vmid) => !world.guests.some((guest) => guest.vmid === vmid),
     vmidRefusal: async (vmid) =>
       world.guests.some((guest) => guest.vmid === vmid) ? `The number ${vmid} is taken` : undefined,

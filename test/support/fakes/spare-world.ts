@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { Fleet } from '../../../adapters/simulator/fleet/index.ts';
 import { type InstallationSpec, installationWorld, siteGuest } from '../../../adapters/simulator/fleet/spare.ts';
-import { type ManualClock, type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
+import { DEFAULT_PVE, type ManualClock, type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { DAY, HOUR, toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
@@ -64,7 +64,7 @@ export async function openSpareWorld(options: SpareWorldOptions = {}): Promise<S
   return world;
 }
 
-async function startSites(clock: ManualClock, { sites, pve = '9.2' }: SpareWorldOptions): Promise<Fleet> {
+async function startSites(clock: ManualClock, { sites, pve = DEFAULT_PVE }: SpareWorldOptions): Promise<Fleet> {
   const backupServer = await startBackupServer({ clock });
   const simulators = new Map<string, Simulator>();
   const ssh = { programSha256: nodeProgramSha256() };

@@ -95,3 +95,12 @@ test.each([
   const plan = await planOf('ct restore', { vmid: '103' }, world, { records: records as never });
   expect(sent(plan)['ostemplate']).toBe(isSafety ? NEWEST : volid);
 });
+
+test('over an existing guest, its own backup is taken, and a twin’s is named where it has none', async () => {
+  const world = backedUp();
+  const ofTwin = { owner: 'another-cluster', twin: { maker: 'there', data: 'current' } } as const;
+  world.backups = world.backups.map((one) => (one.volid === NEWEST ? { ...one, ...ofTwin } : one));
+  expect(sent(await restoring({}, world))['ostemplate']).toBe(OLDER);
+  world.backups = world.backups.filter(({ volid }) => volid === NEWEST);
+  expect((await refusal({}, world)).next).toContain(`from:${NEWEST}`);
+});

@@ -93,7 +93,7 @@ test('a stopped standby, a disconnected copy and a namesake raise nothing, until
 });
 
 test('a plan on the spare warns while the dead host’s guest may come back, and the spare’s own backups count', async () => {
-  const world = await openSpareWorld({ sites: { prod: HOST, spare: { ...SPARE_HOST, job: '09:30' } } });
+  const world = await openSpareWorld({ sites: { prod: HOST, spare: { ...SPARE_HOST, job: '09:40' } } });
   await world.dies('prod');
 
   const plan = await world.types('restore 101 overwrite:yes start:yes cluster:spare');
@@ -101,7 +101,7 @@ test('a plan on the spare warns while the dead host’s guest may come back, and
   const heard = await world.hears(async () => {
     await world.carriesOut(plan);
     await world.passes(4);
-    await world.until('09:40', 5);
+    await world.until('09:50', 5);
   });
 
   expect(heard.messages.map(({ title }) => title).join()).not.toMatch(/No backup/);
