@@ -24,16 +24,20 @@ export const twinRunsCheck = defineCheck({
       const starting = answerOf(await attempt(() => readStartingGuest(ofGuest, context)));
       if (!starting) return [];
       const twins = (await twinsOf({ ...starting.guest, network: networkMarksOf(starting) })).filter(wouldRunTwice);
-      return twins.length > 0 ? [{ guest: starting.guest, twins }] : [];
+      return [{ guest: starting.guest, twins }];
     });
-    const dangers = found.flat();
+    const dangers = found.flat().filter(({ twins }) => twins.length > 0);
+    // What was approved as no routine stays so, also if the twin has stopped meanwhile.
+    const wasApproved = ({ vmid }: Guest) =>
+      context.previous?.risks.some((one) => one.code === 'runs-twice' && one.vmid === vmid);
+    const noRoutine = found.flat().filter(({ guest, twins }) => twins.length > 0 || wasApproved(guest));
     return {
       risks: dangers.map(({ guest, twins }) => ({
-        code: 'same-address',
+        code: 'runs-twice',
         says: describeRunningTwice(guest, twins, context),
         vmid: guest.vmid,
       })),
-      actions: dangers.map(({ guest }) => ({ action: START_ACTION[guest.type], risk: 'disruptive', guest })),
+      actions: noRoutine.map(({ guest }) => ({ action: START_ACTION[guest.type], risk: 'disruptive', guest })),
     };
   },
 });

@@ -1,7 +1,7 @@
 import { test } from 'vitest';
 import { twinRunsCheck } from '../../../handlers/checks/twin-runs.ts';
 import type { Twin } from '../../../src/core/twins/twin.ts';
-import { all, answering, guest } from '../../support/commands/scenario.ts';
+import { all, answering, around, guest, planWith } from '../../support/commands/scenario.ts';
 import { action, expectFindings, NOTHING, type Row, risk } from './findings.ts';
 import { configure, start } from './sample-changes.ts';
 
@@ -17,7 +17,7 @@ const RUNNING: Twin = {
 const stopped = guest(vmid, { status: 'stopped', onboot: false });
 const twin = (more: Partial<Twin> = {}) => all(stopped, answering({ twinsOf: async () => [{ ...RUNNING, ...more }] }));
 const twice = (words: string) => [
-  risk('same-address', vmid, 'would run TWICE', words),
+  risk('runs-twice', vmid, 'would run TWICE', words),
   action('ct.start', 'disruptive', vmid),
 ];
 
@@ -31,5 +31,6 @@ test.each<Row>([
   ['nor a disconnected one', start(), NOTHING, twin({ isConnected: false })],
   ['nor an accepted one', start(), NOTHING, twin({ isAccepted: true })],
   ['a guest that runs already brings no second copy', start(), NOTHING, twin(), guest(vmid, { status: 'running' })],
+  ['what was approved stays no routine', start(), [action('ct.start', 'disruptive', vmid)], twin({ state: 'stopped' }), around({ previous: planWith({ risks: [{ code: 'runs-twice', says: '', vmid }] }) })],
   ['a site with one cluster has no twins', start(), NOTHING, stopped, answering({ twinsOf: undefined })],
 ])('%s', (_, ...row) => expectFindings(twinRunsCheck, ...row));

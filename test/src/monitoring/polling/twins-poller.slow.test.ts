@@ -36,7 +36,7 @@ test('a host that boots beside its spare is paged at once, and the button shuts 
   expect(await openTwinAlerts(world)).toEqual([]);
   const { text, request } = await world.types('start 101 cluster:prod');
   expect(text).toContain('CT 101 wiki would run TWICE: it runs in another cluster');
-  expect(request?.plan.risks.map(({ code }) => code)).toContain('same-address');
+  expect(request?.plan.risks.map(({ code }) => code)).toContain('runs-twice');
 });
 
 test('a pair that runs at the first look calls nobody, and stays accepted when the bot and both guests restart', async () => {

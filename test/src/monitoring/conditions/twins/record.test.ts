@@ -70,7 +70,7 @@ test('a host that is dead at the first look ran its guests until its last list',
 test('a restore forgets the MAC address, and a backup task is kept once, with its end', () => {
   const history = listed(since(900));
   recordNetwork(history, 101, plugged(), 1000);
-  const task = { node: 'virt1', type: 'vzdump', id: '', starttime: 1100 };
+  const task = { node: 'virt1', type: 'vzdump', id: '', user: 'root@pam', starttime: 1100 };
   recordTasks(history, [task, { ...task, type: 'vzrestore', id: '101', starttime: 400 }]);
   expect(history.guests[101]?.network).toBeDefined();
 
