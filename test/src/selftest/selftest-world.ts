@@ -109,7 +109,7 @@ export async function started(world: World, wanted: Partial<SelftestWish> = {}) 
 export async function clusterOf({ clock, config, simulator, store }: World) {
   const { state, volumes } = simulator.world;
   const [ssh] = connectSsh(config, clock, makeLog('error'), systemClock);
-  const jumpKeys = await ssh?.reader.jumpKeys('ovh1', 'bascule-jump').finally(() => ssh.close());
+  const jumpKeys = await ssh?.reader.jumpKeys(simulator.nodes[0]!, 'bascule-jump').finally(() => ssh.close());
   return structuredClone({
     guests: [...state.guests.values()].map(({ vmid, node, running, config }) => ({ vmid, node, running, config })),
     replication: [...state.jobs.keys()],
