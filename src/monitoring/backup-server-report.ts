@@ -141,5 +141,5 @@ function lastRunOf({ last, row, success }: PbsJobState): ServerJobReport['last']
     return { result: last.error ? 'failed' : 'ok', at: last.endedAt };
   }
   if (status !== undefined && status !== 'OK') return { result: 'failed', at: endedAt };
-  return { result: row && !success && !row['last-run-upid'] ? 'never' : 'unknown' };
+  return { result: row && !success && !row['last-run-upid'] && !row.upid ? 'never' : 'unknown' };
 }

@@ -11,6 +11,7 @@ interface PbsState {
   readonly jobs: PbsJobs;
   readonly remotes: readonly { readonly name: string }[];
   readonly datastores: readonly SimulatedDatastore[];
+  readonly asRecorded: boolean;
 }
 
 const AUDIT = 'Datastore.Audit';
@@ -87,16 +88,21 @@ const collectionStatus = ({ collected }: SimulatedDatastore) => ({
 
 const lastRunFields = (task?: PbsTask) => ({ 'last-run-state': task?.status, 'last-run-endtime': task?.endtime });
 
-/** A row's `upid` is that of the last collection that succeeded, while its state is that of the last one. */
-function listCollections({ access, datastores, jobs }: PbsState): object[] {
+/**
+ * A row describes the newest collection (PBS 4.2.14, source). As recorded, its `upid` is that of the last one that
+ * succeeded, and it has no state until one has.
+ */
+function listCollections({ access, asRecorded, datastores, jobs }: PbsState): object[] {
   return datastores
     .filter((datastore) => access.has(datastorePath(datastore.name), AUDIT) && !datastore.obstacleTo('read'))
     .map((datastore) => {
       const store = datastore.name;
       const last = jobs.tasks.find((task) => task.worker_type === 'garbage_collection' && task.worker_id === store);
-      const lastRun = lastRunFields(datastore.collected && last);
+      const lastRun = asRecorded
+        ? lastRunFields(datastore.collected && last)
+        : { ...lastRunFields(last), upid: last?.upid ?? null };
       const schedule = datastore.gcSchedule;
-      const nextRun = jobs.nextRun(schedule, lastRun['last-run-endtime']);
+      const nextRun = jobs.nextRun(schedule, lastRun['last-run-endtime'] ?? (asRecorded ? undefined : last?.starttime));
       return { store, schedule, 'next-run': nextRun, ...collectionStatus(datastore), ...lastRun };
     });
 }

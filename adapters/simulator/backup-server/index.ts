@@ -27,6 +27,8 @@ export class SimulatedBackupServer {
   readonly jobs: PbsJobs;
   readonly datastores: SimulatedDatastore[];
   readonly remotes: { name: string; host: string; port?: number; fingerprint?: string }[] = [];
+  /** Lists garbage collections as version 4.1 did. By default it does so as 4.2.14 does. */
+  asRecorded = false;
   readonly #https: Server;
   readonly #port: SwitchablePort;
 
