@@ -3,6 +3,7 @@ import { GIB } from '../../../src/core/basics/byte-units.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
 import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import { requireRoomToAllocate } from '../cluster/thick-lvm.ts';
+import { hasNewestRules } from '../cluster/versions.ts';
 import {
   type ApiRoute,
   badParameters,
@@ -168,6 +169,8 @@ function assertMovable(call: RouteCall, guest: SimulatedGuest, key: string): voi
   const line = guest.config[key];
   if (lock !== undefined) throw serverError(`${guestKindLabel(kind)} is locked (${lock})`);
   if (kind === 'lxc' && guest.running) throw serverError('cannot move volumes of a running container');
+  if (kind === 'lxc' && guest.config.protection === 1 && hasNewestRules(call.world, call.node))
+    throw serverError('cannot move volumes of a protected container - protection mode enabled');
   if (line === undefined) throw serverError(`disk '${key}' does not exist`);
   if (kind === 'qemu' && volidIn(line).startsWith(`${call.params.storage}:`))
     throw serverError("you can't move to the same storage with same format");
@@ -175,7 +178,7 @@ function assertMovable(call: RouteCall, guest: SimulatedGuest, key: string): voi
     throw serverError(`you can't move a ${kind === 'lxc' ? 'volume' : 'disk'} with snapshots and delete the source`);
 }
 
-/** Neither protection nor replication is asked. A container is locked meanwhile, and a VM is not. */
+/** Replication is not asked. A container is locked meanwhile, and a VM is not. */
 function moveDisk(call: RouteCall, kind: SimulatedGuest['kind']): string {
   const guest = requireGuestOnNode(call, kind);
   const key = String(kind === 'lxc' ? call.params.volume : call.params.disk);

@@ -1,7 +1,7 @@
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
 import { zoneOffsetMs } from '../cluster/time-zone.ts';
-import { PVE_VERSION_ROWS } from '../cluster/versions.ts';
+import { PVE_VERSION_ROWS, runsPve93 } from '../cluster/versions.ts';
 import { hostStateOf } from '../systems/hosts.ts';
 import { type ApiRoute, type ApiRow, privilegeCheck, type RouteCall, recordEffect, requireSysAudit } from './call.ts';
 import { maySeeBridge, sdnRoutes, vnetRows } from './networks.ts';
@@ -161,7 +161,12 @@ export const nodeRoutes = (fingerprint: () => string): ApiRoute[] => [
     method: 'GET',
     path: '/nodes/{node}/dns',
     rules: { node: nodeParam },
-    run: () => ({ search: 'example.org', dns1: '10.0.0.53', dns2: '10.0.0.54' }),
+    // Each node searches two domains. Before pve-manager 9.2.35, the answer had only the first (source).
+    run: ({ node }) => ({
+      search: runsPve93(node) ? 'example.org lab.example.org' : 'example.org',
+      dns1: '10.0.0.53',
+      dns2: '10.0.0.54',
+    }),
     checkRights: requireNodeAudit,
   },
   {

@@ -51,11 +51,11 @@ function startSnapshotTask(call: RouteCall, kind: SimulatedGuest['kind'], verb: 
   });
 }
 
-/** Since qemu-server 9.2.16, a rollback that stops or starts a VM takes the right to do that (source). */
-function requireRollbackRights(call: RouteCall, kind: SimulatedGuest['kind']): void {
+/** Since qemu-server 9.2.16 and pve-container 6.1.21, a rollback that stops or starts a guest takes the right to do that (source). */
+function requireRollbackRights(call: RouteCall): void {
   const path = `/vms/${call.params.vmid}`;
   requireAnyPrivilege(call, path, 'VM.Snapshot', 'VM.Snapshot.Rollback');
-  if (kind !== 'qemu' || !hasNewestRules(call.world, call.node)) return;
+  if (!hasNewestRules(call.world, call.node)) return;
   const isRunning = call.world.state.guests.get(Number(call.params.vmid))?.running;
   if (isRunning || isParamOn(call, 'start')) requirePrivileges(call, path, 'VM.PowerMgmt');
 }
@@ -153,7 +153,7 @@ export const snapshotRoutes: ApiRoute[] = (['lxc', 'qemu'] as const).flatMap((ki
       method: 'POST',
       path: `${path}/{snapname}/rollback`,
       rules: { ...snapshotIds, start: flagParam },
-      checkRights: (call) => requireRollbackRights(call, kind),
+      checkRights: (call) => requireRollbackRights(call),
       run: (call) => startSnapshotTask(call, kind, 'rollback', rollBackToSnapshot),
     },
     {

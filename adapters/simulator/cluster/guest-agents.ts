@@ -22,7 +22,7 @@ export function beginFreeze(world: World, guest: SimulatedGuest): void {
   if (guest.kind === 'qemu') guest.freezeBeganAt = world.clock.now();
 }
 
-/** A thaw that fails is printed, and is no warning of the task (qemu-server 9.2, source). */
+/** A thaw that fails is printed, and is no warning of the task. The second try of qemu-server 9.2.22 is not imitated. */
 export function thawAfterSnapshot(guest: SimulatedGuest, run: TaskRun): void {
   if (!guest.thawFails || !guest.running) return;
   Object.assign(guest, { isFrozen: true, thawFails: false });

@@ -22,5 +22,7 @@ export async function chooseVmDns(node: string, { defaults, everything }: PlanCo
   const { nameserver, searchdomain } = defaults.ct;
   if (nameserver && searchdomain) return { nameserver, searchdomain };
   const ofNode = await everything.nodeDns(node);
-  return { nameserver: nameserver || ofNode.nameserver, searchdomain: searchdomain || ofNode.searchdomain };
+  // Proxmox joins the whole text to the VM's name. A node lists all its domains since pve-manager 9.2.35 (source).
+  const firstDomain = ofNode.searchdomain?.match(/\S+/)?.[0];
+  return { nameserver: nameserver || ofNode.nameserver, searchdomain: searchdomain || firstDomain };
 }

@@ -27,6 +27,7 @@ const STORAGE_TYPES = new Map<string | undefined, readonly StorageTrait[]>([
   ['lvm', ['thick', 'copyable', 'lists-at-once']],
   ['lvmthin', ['thin-pool', 'snapshots', 'copyable', 'lists-at-once']],
   ['nfs', ['shared', 'image-files', 'nas', 'network-mount', 'root-reserve']],
+  ['nvmeof', ['shared']],
   ['pbs', ['shared', 'root-reserve']],
   ['rbd', ['shared', 'snapshots', 'ceph']],
   ['zfs', ['shared', 'snapshots', 'zfs']],

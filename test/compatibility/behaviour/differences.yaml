@@ -9,3 +9,9 @@
 #
 # A fault that is known and not yet mended has `openFault: true` in place of `changelog`, and its reason says what is wrong.
 # The test prints it, and fails once it is mended: then delete the row.
+- part: commands
+  releases: [0.15.0]
+  id: 'four nodes: disk move 103 storage:tank'
+  what: 'adds *PUT /nodes/ovh2/lxc/103/config protection=*'
+  reason: An updated Proxmox refuses to move the disk of a protected container, which was then stopped for nothing.
+  changelog: '`disk move` lifts the protection of a container'

@@ -16,8 +16,19 @@ test('disk move shuts a container down, estimates for how long, keeps the old di
   expect(await world.oscar.reads('move rootfs of CT 117')).toMatch(/Down for.*about 1 min/s);
   await world.nina.clicks('Approve', 'move rootfs of CT 117');
   await world.oscar.reads('Disk moved');
-  expect(world.guest(117)).toMatchObject({ running: true, config: { unused0: 'local-zfs:subvol-117-disk-0' } });
+  expect(world.guest(117)).toMatchObject({
+    running: true,
+    config: { protection: 1, unused0: 'local-zfs:subvol-117-disk-0' },
+  });
   expect(configOf(world, 117)['rootfs']).toContain('tank:subvol-117-disk-0');
+});
+
+test('a container is protected again after a move that has failed', async () => {
+  const world = await openToInterrupt();
+  world.simulator.onTask({ type: 'move_volume' }, { fail: 'rsync failed', stage: 'copying' });
+  await moveDisk(world);
+  await world.becomes('failed', 'disk move');
+  expect(wiki(world)).toMatchObject({ running: true, config: { protection: 1 } });
 });
 
 test('a plan names the nodes where HA could not start the guest, and does not say that a moved one stays off', async () => {
@@ -51,9 +62,12 @@ test.each([
   ['shutdown done', 'failed'],
   ['move intent', 'in-doubt'],
   ['move done', 'done'],
-] as const)('a bot that is killed at "%s" starts the container again, even a day later', async (moment, end) => {
-  const world = await openToInterrupt();
-  await killAt(world, moment, moveDisk, () => world.clock.passes(DAY_MS));
-  await world.becomes(end, 'disk move');
-  expect(wiki(world).running).toBe(true);
-});
+] as const)(
+  'a bot that is killed at "%s" protects and starts the container again, even a day later',
+  async (moment, end) => {
+    const world = await openToInterrupt();
+    await killAt(world, moment, moveDisk, () => world.clock.passes(DAY_MS));
+    await world.becomes(end, 'disk move');
+    expect(wiki(world)).toMatchObject({ running: true, config: { protection: 1 } });
+  },
+);

@@ -44,3 +44,19 @@ describe('a disk of a running VM on another storage', () => {
     });
   });
 });
+
+test.each([
+  [103, 'running', true, ['shutdown', 'unprotect', 'move', 'protect', 'start']],
+  [103, 'stopped', true, ['unprotect', 'move', 'protect']],
+  [103, 'stopped', false, ['move']],
+  [200, 'running', true, ['move']],
+] as const)('the disk of %i, which is %s (protected: %s), moves by %j', async (vmid, status, protection, names) => {
+  const world = fourNodes();
+  const disks: Record<string, string> =
+    vmid === 200 ? { scsi0: 'local-zfs:vm-200-disk-0,size=8G' } : { rootfs: 'local-zfs:subvol-103-disk-0,size=8G' };
+  changed(vmid, { status, protection, volumes: parseGuestSetup(disks).volumes })(world);
+  const nas = { id: 'nas', type: 'nfs', content: ['images', 'rootdir'], shared: true, active: true, free: 1e12 };
+  for (const [node, storages] of Object.entries(world.storages)) world.storages[node] = [...storages, nas];
+  const { steps } = await planOf('disk move', { vmid: String(vmid), storage: 'nas' }, world);
+  expect(steps.map(({ name }) => name)).toEqual(names);
+});

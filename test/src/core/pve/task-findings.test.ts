@@ -81,6 +81,7 @@ test.each<[string, string, string | undefined]>([
   ['a failed thaw in a backup', "ERROR: VM 200 qmp command 'guest-fsfreeze-thaw' failed - got timeout", 'may still be frozen'],
   ['a failed thaw after a clone', 'unable to thaw guest filesystem - Input/output error', 'may still be frozen'],
   ['a container that stays off after its backup', "startup for container '102' failed", 'did not start again'],
+  ['a thaw that is tried again', "thawing guest filesystem failed - VM 200 qga command 'guest-fsfreeze-thaw' failed - got timeout", undefined],
   ['the announcement of a thaw', "issuing guest agent 'guest-fsfreeze-thaw' command", undefined],
   ['the error that ends a start', "TASK ERROR: startup for container '102' failed", undefined],
   ['a file system that has grown', 'The filesystem on /dev/rbd0 is now 4718592 (4k) blocks long.', undefined],
