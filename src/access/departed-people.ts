@@ -143,7 +143,7 @@ function ownerFinding(about: string, headline: string, name: string, vms: readon
   return {
     about,
     state: 'warning',
-    says: `${name} is the owner of a VM from vm create`,
+    says: `${name} owns a VM that Bascule has created`,
     remedy: `${STEPS_FOR_OWNED_VM}. Deleting that line marks a VM as done, and the button marks all`,
     alert: {
       title: `${headline}: ${name} still has root in a VM`,

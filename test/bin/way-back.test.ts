@@ -14,7 +14,8 @@ echo "$version $*" >> "$R/calls"
 [ ! -e "$R/fail-$version-$1" ] || { echo "$version refuses"; exit 1; }
 start() { [ -e "$R/store" ] && echo "$version" > "$R/running"; }
 case "$1 $2" in
-  '--version '*) echo "$version" ;;
+  '--version '*) echo 'the same number' ;;
+  'upgrade build') echo "$version" ;;
   '--help '*) echo upgrade ;;
   'upgrade format') cat "$R/format-$version" ;;
   'upgrade store-format') cat "$R/store" ;;
@@ -69,7 +70,7 @@ function upgradedFrom(format: number) {
 }
 type Machine = ReturnType<typeof upgradedFrom>;
 
-test('the earlier version is kept although the format is the same, also after a repeated upgrade', () => {
+test('the earlier version is kept although its number and its format are the same, also after a repeated upgrade', () => {
   const { type, state, upgraded } = upgradedFrom(9);
   expect(upgraded).toMatch(/is kept until the next upgrade. To go back:\n +sudo \S+upgrade --back\n/);
   type('--yes');

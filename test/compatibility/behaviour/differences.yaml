@@ -15,3 +15,10 @@
   what: 'adds *PUT /nodes/ovh2/lxc/103/config protection=*'
   reason: An updated Proxmox refuses to move the disk of a protected container, which was then stopped for nothing.
   changelog: '`disk move` lifts the protection of a container'
+
+- part: commands
+  releases: 0.15.0
+  id: '*: snapshot rollback *'
+  what: '* asks less of the operator'
+  reason: An operator was refused what a requester could ask for. It is typed, and an admin approves it, as for a requester.
+  changelog: An operator may ask for a rollback

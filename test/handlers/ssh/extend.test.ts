@@ -119,7 +119,16 @@ test.each<Row>([
     { guest: { networks: [card('dhcp')] }, world: { broken: { containerInterfaces: 'no answer' } } },
     { risks: ['leased-address'], warns: [has('not a fixed address')] },
   ],
-  ['needs the same guest', { grants: [{ identity: 'BC:24:11:FF:FF:FF' }] }, { why: has('Another container') }],
+  [
+    'needs the same guest',
+    { grants: [{ identity: 'BC:24:11:FF:FF:FF' }], users: [] },
+    { why: has('Another container') },
+  ],
+  [
+    'knows it by its marks after a new MAC address',
+    { guest: { mac: 'BC:24:11:FF:FF:FF' } },
+    { step: { keys: { call: { args: { mac: 'BC:24:11:FF:FF:FF' } } } } },
+  ],
   ['keeps to the longest time', { typed: { for: '60d' } }, refused('bad-input', 'longer than the config allows')],
   ['warns if GitHub has other keys by now', onGithub(7, 'alice', 'alice-old'), { risks: ['keys-changed'] }],
   ['warns while GitHub is down', { there: { github: {} } }, { risks: ['stale-keys'] }],
