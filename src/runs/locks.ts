@@ -7,10 +7,11 @@ import {
   guestAccessLock,
   guestLock,
   isGuestLock,
+  isNodeBackupLock,
   isNodeLock,
   nodeLock,
 } from '../core/plans/lock-names.ts';
-import { currentPart, isNodeMaintenance } from '../core/plans/locks.ts';
+import { awaitsLastBackup, currentPart, isNodeMaintenance } from '../core/plans/locks.ts';
 import { busyMembers, currentMember, membersOfPlan } from '../core/plans/members.ts';
 import type { Plan } from '../core/plans/plan.ts';
 import { LOCK_HOLDING_STATES, type RequestRecord, type StepRecord } from '../core/plans/request.ts';
@@ -70,6 +71,14 @@ export class RunLocks {
     this.#heldPart = part;
     const kept = isNodeMaintenance(plan) ? [] : this.#locksOfPart(part);
     await this.#releaseAllBut([...this.#lasting, ...kept]);
+    return true;
+  }
+
+  /** Once a last backup is made, its node is free for other backups. Resolves whether this has freed it. */
+  async releaseAfterLastBackup(n: number): Promise<boolean> {
+    const { id, plan } = this.#request;
+    if (n === 0 || !awaitsLastBackup(plan)) return false;
+    await this.#store.unlock(id, plan.locks.filter(isNodeBackupLock));
     return true;
   }
 

@@ -6,7 +6,7 @@ import { setsNoHaState } from '../core/changes/common-changes.ts';
 import { isReplication, knownChanges } from '../core/changes/known-changes.ts';
 import { APPROVAL_LASTS_MS, MAX_DELAY_MS } from '../core/plans/due.ts';
 import { isGuestLock } from '../core/plans/lock-names.ts';
-import { isNodeMaintenance } from '../core/plans/locks.ts';
+import { awaitsLastBackup, isNodeMaintenance } from '../core/plans/locks.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import { formatSetTime } from '../core/plans/set-time.ts';
 import { formatDuration } from '../core/text/format.ts';
@@ -46,9 +46,9 @@ const URGENT_EFFECTS: readonly EffectName[] = ['keeps-data', 'ends-access', 'giv
 
 /**
  * Each lane has its own places, so that long runs hold up neither short ones nor `urgent` ones, such as a snapshot. An
- * emergency needs no place.
+ * emergency needs no place, and neither does a destroy that is `waiting` for its last backup most of its time.
  */
-export type RunLane = 'emergency' | 'short' | 'urgent' | 'long';
+export type RunLane = 'emergency' | 'short' | 'urgent' | 'long' | 'waiting';
 
 type WithPlan = Pick<RequestRecord, 'plan'>;
 
@@ -99,6 +99,7 @@ export function passesWorkInPlace(request: WithPlan): boolean {
 
 export function runLaneOf(request: RequestRecord): RunLane {
   if (isEmergency(request)) return 'emergency';
+  if (awaitsLastBackup(request.plan)) return 'waiting';
   if (!knownChanges(request).some(isLong)) return 'short';
   return isUrgent(request) ? 'urgent' : 'long';
 }
@@ -112,7 +113,7 @@ export interface AdmittedRun {
 
 /** Returns the note of a request whose lane is full, and otherwise undefined. */
 export function fullLaneNote(lane: RunLane, runs: readonly AdmittedRun[], now: number): string | undefined {
-  if (lane === 'emergency') return undefined;
+  if (lane === 'emergency' || lane === 'waiting') return undefined;
   const inLane = runs.filter((run) => run.lane === lane);
   const holdingPlaces = inLane.filter((run) => lane !== 'short' || now - run.since < SHORT_RUN_MS);
   if (holdingPlaces.length < MAX_RUNS_PER_LANE) return undefined;

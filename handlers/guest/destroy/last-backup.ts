@@ -1,5 +1,4 @@
 import { describeLostChunks } from '../../../src/core/backups/usable-backups.ts';
-import type { Fact } from '../../../src/core/chat/card.ts';
 import type { GuestDetail, Volume } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { throwRefusal, unlessFailed } from '../../../src/core/failure.ts';
@@ -16,14 +15,14 @@ import { assertNoExcludedData } from '../restore/excluded-folders.ts';
 import { searchPxarExcludes } from '../restore/pxar-excludes.ts';
 import { prefetchForSafetyBackup } from '../restore/safety-backup.ts';
 import { chooseSafetyStorage } from '../restore/safety-storage.ts';
+import { type ChunkProof, NO_PROOF, type PlannedProof, planChunkProof } from './chunk-proof.ts';
 
 /** `destroy … backup:yes` first makes a protected backup of all that it will delete: the last backup. */
 
 export interface LastBackup {
   readonly storage: string;
   readonly guards: readonly PlanGuard[];
-  /** What the backup may lack. */
-  readonly doubts: readonly Fact[];
+  readonly proof: PlannedProof;
   readonly step: PlannedStep;
   /** Each step that deletes something must have it. */
   readonly gate: NonNullable<PlannedStep['gate']>;
@@ -35,7 +34,7 @@ const WITHOUT_BACKUP = 'destroy it without a last backup: leave backup: out';
 export async function planLastBackup(
   guest: GuestDetail,
   approved: string | undefined,
-  context: PlanContext,
+  context: PlanContext<ChunkProof>,
 ): Promise<LastBackup> {
   const { everything } = context;
   const disks = volumesDeletedWithGuest(guest).filter(({ volid }) => !isCdOrCloudInit(volid));
@@ -56,13 +55,21 @@ export async function planLastBackup(
       next: cardText`make a backup with ${commandText('backup run', { vmid: guest.vmid, storage })}, verify it on the Backup Server, and ask again`,
     });
   const compress = jobs.find((job) => job.storage === storage)?.compress ?? 'zstd';
+  // This only refuses early. What it cannot see, the run finds in the backup itself.
+  if (isBackupServer) await searchPxarExcludes(guest, context, 'last backup');
+  const proof = isBackupServer ? await planChunkProof(guest, storage, context) : NO_PROOF;
   const keys = disks.map(({ key }) => key);
   return {
     storage,
     guards: [idleGuard, ...guards],
-    doubts: isBackupServer ? await searchPxarExcludes(guest, context, 'last backup') : [],
+    proof,
     step: lastBackupStep(guest, { storage, compress, cluster }, keys),
-    gate: lastBackupGate(guest, storage, guest.volumes.map(({ volid }) => volid).sort()),
+    gate: lastBackupGate(
+      guest,
+      storage,
+      guest.volumes.map(({ volid }) => volid).sort(),
+      proof.intent.awaitsVerification,
+    ),
   };
 }
 

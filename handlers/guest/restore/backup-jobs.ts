@@ -32,7 +32,7 @@ export async function withMissingJob(plan: PlanBody<GuestRestoreIntent>, { every
   const isCovered = isCopyIntent(intent)
     ? intent.jobs?.length
     : jobs?.some(
-        (job) => job.enabled && backupJobIncludes(job, { ...intent, pool: intent.back ? undefined : target.pool }),
+        (job) => job.enabled && backupJobIncludes(job, { ...intent, pool: intent.back ? intent.pool : target.pool }),
       );
   return !jobs || isCovered ? plan : { ...plan, observations: [...observations, NO_JOB] };
 }

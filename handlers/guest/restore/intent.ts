@@ -43,6 +43,8 @@ export type CopyIntent = BaseRestoreIntent & {
 export type InPlaceIntent = BaseRestoreIntent &
   OldCopiesIntent &
   OwnNumberIntent & {
+    /** The pool that a destroyed guest gets back. */
+    readonly pool?: string;
     /** The guest runs, so the plan begins with its shutdown. */
     readonly shutsDown?: true;
     /** The backup names an ISO image that the node lacks, so the VM is not started. */

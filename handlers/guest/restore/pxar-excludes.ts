@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { EXCLUDE_FILE } from '../../../src/core/backups/exclude-files.ts';
 import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
@@ -22,7 +23,6 @@ type BackupName = 'safety backup' | 'last backup';
 const mayLack = (backup: BackupName) => `The ${backup} may lack`;
 export const MAY_LACK = mayLack('safety backup');
 
-const FILE_NAME = '.pxarexclude';
 const SEARCH_SECONDS = 5;
 const FOLDERS_AT_ONCE = 4;
 const MAX_NAMED = 3;
@@ -35,7 +35,7 @@ export async function searchPxarExcludes(
 ): Promise<Fact[]> {
   if (guest.type !== 'lxc') return [];
   const doubt = (why: string): Fact[] => [
-    { label: mayLack(backup), value: `what ${FILE_NAME} files leave out, since ${why}`, stands: 'among-dangers' },
+    { label: mayLack(backup), value: `what ${EXCLUDE_FILE} files leave out, since ${why}`, stands: 'among-dangers' },
   ];
   if (!nodes.has(guest.node)) return doubt('the bot cannot search for them without SSH');
   const search = new Search(guest, nodes);
@@ -58,7 +58,7 @@ interface Excluded {
 function refuse({ node, vmid }: GuestDetail, excluded: readonly Excluded[], backup: BackupName): never {
   const list = (paths: readonly string[]) => quoted(listAtMost(paths.toSorted(), MAX_NAMED));
   return throwRefusal('conflict', {
-    why: cardText`A ${FILE_NAME} file keeps ${list(excluded.map(({ path }) => path))} out of the ${backup}, and Proxmox would delete that`,
+    why: cardText`A ${EXCLUDE_FILE} file keeps ${list(excluded.map(({ path }) => path))} out of the ${backup}, and Proxmox would delete that`,
     next: cardText`rename ${list(excluded.map(({ by }) => by))} in the container, and ask again. If it does not run, ${asCode(`pct mount ${vmid}`)} on ${node} shows its files`,
   });
 }
@@ -131,15 +131,15 @@ class Search {
 
   async #judge(paths: readonly string[]): Promise<void> {
     const { node, vmid } = this.#guest;
-    const isExcludeFile = (path: string) => path.endsWith(`/${FILE_NAME}`);
+    const isExcludeFile = (path: string) => path.endsWith(`/${EXCLUDE_FILE}`);
     for (const path of paths.filter(isExcludeFile)) {
       if (this.#isOver) return;
       const { text, whole } = await this.#nodes.show(node, vmid, { path }, 'live');
       if (text === undefined || !whole) this.#gap ??= `${path} could not be read in full`;
-      this.#patterns.set(path.slice(0, -FILE_NAME.length), parsePatterns(text ?? ''));
+      this.#patterns.set(path.slice(0, -EXCLUDE_FILE.length), parsePatterns(text ?? ''));
     }
     for (const [folder, patterns] of this.#patterns) {
-      const by = folder + FILE_NAME;
+      const by = folder + EXCLUDE_FILE;
       for (const path of paths) {
         if (this.#isOver) return;
         if (this.#excluded.some((one) => one.by === by)) break;

@@ -1,13 +1,16 @@
+import { EXCLUDE_FILE, searchForExcludes } from '../backups/exclude-files.ts';
 import { PROTECTED_WITHIN } from '../backups/kept-backups.ts';
+import { LAST_BACKUP_MARK } from '../backups/safety-backups.ts';
 import { HOUR } from '../basics/time-units.ts';
 import type { ProbeAnswer } from '../cluster/cluster.ts';
 import type { GuestLocation } from '../cluster/guest-lookup.ts';
-import { type ApiCall, type PlannedStep, RUN_MARKER } from '../plans/plan.ts';
+import type { ApiCall, PlannedStep } from '../plans/plan.ts';
 import type { ProbeOfKind, TimedTrace } from '../plans/probe.ts';
 import { guestTypeAndVmid } from '../pve/api-reads.ts';
 import { parseGuestSetup } from '../pve/guest-config.ts';
 import type { GuestRef } from '../pve/guest-label.ts';
 import { isCdOrCloudInit } from '../pve/volumes.ts';
+import { visibleLine } from '../text/untrusted.ts';
 import { findMarkedBackup, type SafetyDestination, safetyBackupStep } from './backups.ts';
 import { fetchGuestConfig, probeAnswer, stepStartOnNodeMs } from './lookups.ts';
 import type { Condition, ProbedCluster } from './operation.ts';
@@ -18,9 +21,9 @@ declare module '../plans/probe.ts' {
   interface Probes {
     /**
      * This run's backup on that storage is protected, and has failed no verification. Since the run began, the guest has
-     * not run, and has got no volume besides `volids`.
+     * not run, and has got no volume besides `volids`. No `.pxarexclude` in a container's backup has a pattern.
      */
-    'last-backup-kept': GuestLocation & { readonly storage: string; readonly volids: readonly string[] };
+    'last-backup-kept': GuestLocation & Readonly<{ storage: string; volids: readonly string[]; mustBeVerified?: true }>;
   }
 }
 
@@ -31,7 +34,7 @@ export function lastBackupStep(
   disks: readonly string[],
 ): PlannedStep<ApiCall> {
   return {
-    ...safetyBackupStep(guest, destination, disks, `last-backup ${RUN_MARKER}`),
+    ...safetyBackupStep(guest, destination, disks, LAST_BACKUP_MARK),
     otherwise: 'see its log in Proxmox: without a whole backup nothing is destroyed',
     stays: 'The last backup {made}, which is kept until you remove its protection in Proxmox.',
   };
@@ -45,8 +48,17 @@ export function lastBackupGate(
   { node, type, vmid }: GuestRef,
   storage: string,
   volids: readonly string[],
+  mustBeVerified?: true,
 ): NonNullable<PlannedStep['gate']> {
-  const probe = { kind: 'last-backup-kept', node, type, vmid, storage, volids } as const;
+  const probe = {
+    kind: 'last-backup-kept',
+    node,
+    type,
+    vmid,
+    storage,
+    volids,
+    ...(mustBeVerified && { mustBeVerified }),
+  } as const;
   return { probes: [probe], seconds: PROTECTED_WITHIN + HOUR, pauseSeconds: LOOKS_EVERY };
 }
 
@@ -62,12 +74,28 @@ export const LAST_BACKUP_KEPT = {
   onlyWaits: true,
   async probe(cluster, wanted, trace) {
     const made = await findMarkedBackup(cluster, wanted, trace);
+    const isSearched = made?.volid.includes(':backup/ct/');
+    const search =
+      made && isSearched
+        ? await searchForExcludes({ ...wanted, volid: made.volid }, trace.run, cluster.freshReader())
+        : undefined;
     // The guest is looked at last, so that as little time as possible passes before the call.
     const change = await findChangeOfGuest(cluster, wanted, trace);
     if (change) return giveUp(`${change}, so the backup may lack its newest data. To destroy it, ask again`);
     if (!made) return giveUp(`${wanted.storage} no longer lists the last backup`);
     const { volid, verification } = made;
     if (verification && verification.state !== 'ok') return giveUp(`${volid} has FAILED its verification`);
+    if (search?.found)
+      return giveUp(
+        `${visibleLine(search.found)} in the container keeps files out of the last backup. Rename it and ask again: pct mount ${wanted.vmid} on ${wanted.node} shows it`,
+      );
+    if (search?.open.length)
+      return probeAnswer('absent', `${search.listed} folders of ${volid} are searched for ${EXCLUDE_FILE} so far`);
+    if (wanted.mustBeVerified && !verification)
+      return probeAnswer(
+        'absent',
+        `${volid} is not verified yet. Unless a job does that soon, verify it on the Backup Server`,
+      );
     if (made.protected) return probeAnswer('done', `${volid} is protected`);
     return probeAnswer('absent', `${volid} is not protected yet, which a Backup Server allows once it has verified it`);
   },

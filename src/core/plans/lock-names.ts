@@ -16,6 +16,8 @@ export const cephLock = (cluster: string): Lock => lock('ceph', cluster);
 export const receiveLock = (cluster: string, vmid: number): Lock => lock('receive', cluster, vmid);
 export const taskLock = (cluster: string, upid: string): Lock => lock('task', cluster, upid);
 
+export const isNodeBackupLock = (name: string): boolean => name.startsWith('backup/');
+
 export const nodeBackupLock = (cluster: string, node: string): Lock => lock('backup', cluster, node);
 export const backupJobLock = (cluster: string, job: string): Lock => lock('backup-job', cluster, job);
 export const allBackupJobsLock = (cluster: string): Lock => lock('backup-jobs', cluster);

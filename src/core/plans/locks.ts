@@ -9,6 +9,10 @@ export const isNodeMaintenance = ({ cluster, locks }: Plan): boolean => locks.in
 /** The locks by which the plan can hold up a snapshot or a change of access. Node maintenance lets those pass. */
 export const strictLocks = (plan: Plan): readonly string[] => (isNodeMaintenance(plan) ? [] : plan.locks);
 
+/** Whether the run makes a last backup with its first step, and may then wait for hours until that is verified. */
+export const awaitsLastBackup = ({ steps }: Pick<Plan, 'steps'>): boolean =>
+  steps.some(({ gate }) => gate?.probes.some(({ kind }) => kind === 'last-backup-kept'));
+
 /** Reads from the journal which part a run works on, or comes to next. */
 export function currentPart(plan: Plan, rows: readonly StoredStep[]): PlanPart | undefined {
   const begun = rows.filter(({ n, name, state }) => state !== 'pending' && plan.steps[n]?.name === name);

@@ -35,6 +35,7 @@ export class StepTurns {
 
   /** If step `n` begins a part, the runs that waited for the last one may go on. */
   async reach(n: number): Promise<void> {
+    if (await this.#locks.releaseAfterLastBackup(n)) this.#context.parts.onLocksFreed();
     if (!(await this.#locks.releaseBefore(n))) return;
     this.#context.parts.onLocksFreed();
     await this.lostNodes?.poll();

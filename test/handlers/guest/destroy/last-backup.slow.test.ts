@@ -12,7 +12,7 @@ async function destroyingWhileVerified(): Promise<World> {
   cluster.state.backupJobs.clear();
   backups.add(115, { storage: 'pbs' });
   await world.alice.says('destroy 115 backup:yes');
-  await world.alice.reads('The last backup may lack', 'without SSH');
+  await world.alice.reads('that nobody has read', 'first unpacked');
   await world.alice.confirms('115');
   await world.oscar.clicks('Approve', 'DESTROY CT 115');
   await world.alice.reads('is not protected yet');
@@ -36,6 +36,19 @@ test('a destroy waits until its last backup is verified and protected, also over
   await world.becomes('done', 'ct destroy');
   await world.alice.reads('is destroyed', `Its last backup is ${lastBackup(world).volid}`);
   expect(world.guest(115)).toBeUndefined();
+});
+
+test('the line on the result brings the guest back, with its pool', async () => {
+  const world = await destroyingWhileVerified();
+  const { node, config } = world.guest(115)!;
+  passes(world, 11 * MINUTE);
+  await expect.poll(() => lastBackup(world).protected).toBe(true);
+  passes(world, MINUTE);
+  await world.becomes('done', 'ct destroy');
+  const line = `ct restore vmid:115 from:${lastBackup(world).volid} overwrite:yes`;
+  await world.alice.reads('To bring it back', line);
+  await world.alice.says(line);
+  await world.alice.reads(`restore CT 115 ${config['hostname']} on ${node}, with its old number`, 'joins its pool');
 });
 
 test('a guest stays if its last backup fails its verification', async () => {
