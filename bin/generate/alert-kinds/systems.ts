@@ -27,6 +27,13 @@ export const STORAGE = {
     ['Thick LVM is not available under a running guest.', 'critical', WORKS],
     ['A datastore has been in maintenance mode for a day.', 'warning', WORKS],
   ],
+  'storage-on-root-disk': [
+    [
+      'A folder for backups had a disk of its own, and now lies on the root disk, as when a USB disk is not mounted.',
+      'warning',
+      'It has its own disk again, or is disabled or removed.',
+    ],
+  ],
   'share-trouble': [
     [
       'An NFS or CIFS mount fails two checks, or is not mounted for 3 min (SSH). This is critical if running guests use it.',
@@ -84,7 +91,7 @@ export const STORAGE = {
     ['A container’s disk is mounted read-only against its config (SSH).', 'error', 'It is writable.'],
     ['A shared volume group is 80 % full (SSH).', 'warning', 'It has room.'],
   ],
-  'storage-ok': { ends: ['storage-full', 'storage-offline'] },
+  'storage-ok': { ends: ['storage-full', 'storage-offline', 'storage-on-root-disk'] },
   'disk-ok': { ends: ['disk-full'] },
   'share-ok': { ends: ['share-trouble'] },
   'zfs-ok': { ends: ['zfs-degraded'] },

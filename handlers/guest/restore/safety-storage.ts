@@ -1,7 +1,6 @@
 import { isOwnBackup } from '../../../src/core/backups/backup-owner.ts';
 import { describeLostChunks, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import type { Backup, BackupJob, GuestDetail, Storage, Volume } from '../../../src/core/cluster/cluster.ts';
-import { readStorageServers, serverOfStorage } from '../../../src/core/cluster/storage-servers.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, throwRefusal } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
@@ -11,6 +10,7 @@ import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { whyNotEncrypted } from '../../backup/destination/encryption.ts';
 import { assertMayProtect, assertRoomForBackup, listStoredBackups } from '../../backup/destination/storage.ts';
+import { readUnfitStorages } from '../../backup/destination/unfit-storages.ts';
 import { readGuestBackups } from '../../backup/inventory/guest-backups.ts';
 import { buildsOnDoubtfulBackup } from '../../backup/inventory/owners.ts';
 import { takesBackups } from '../backups.ts';
@@ -49,11 +49,11 @@ const SPARE_STAYS_FREE = 1 / 5;
 export async function chooseSafetyStorage(request: SafetyRequest, context: PlanContext): Promise<SafetyStorage> {
   const { guest, disks, source, jobs, approved, orElse = RESTORE_A_COPY } = request;
   const { everything, reader } = context;
-  const [storages, { backups }, withLostChunks = [], servers] = await Promise.all([
+  const [storages, { backups }, withLostChunks = [], harmful] = await Promise.all([
     everything.storages(guest.node),
     readGuestBackups(reader, guest),
     everything.storagesWithLostChunks?.(),
-    readStorageServers(everything),
+    readUnfitStorages(guest, context),
   ]);
   const enabledFirst = jobs.toSorted((a, b) => Number(b.enabled) - Number(a.enabled));
   const usual = [...enabledFirst, ...(source ? [source] : backups.filter(isOwnBackup))].map(({ storage }) => storage);
@@ -71,10 +71,8 @@ export async function chooseSafetyStorage(request: SafetyRequest, context: PlanC
   for (const storage of soundFirst) {
     if (unreadOn && (await mayShareDatastore(storage, unreadOn, context))) continue;
     try {
-      const isServedByGuest = serverOfStorage(servers, storage.id)?.guest?.vmid === guest.vmid;
-      const why = isServedByGuest
-        ? `The guest serves ${storage.id}, which is away while it is shut down`
-        : await whyNotEncrypted(storage, { backups, jobs }, context);
+      const why =
+        harmful.get(storage.id)?.says.split('. ')[0] ?? (await whyNotEncrypted(storage, { backups, jobs }, context));
       if (why) throwRefusal('conflict', { why, next: orElse });
       if (unreadOn || !usual.includes(storage.id)) await assertIsSpare(storage, request, context);
       return {

@@ -18,6 +18,7 @@ export const ALERT_KEYS = {
   nodeClock: keyShape('nodes/{node}/clock'),
   ofNode: keyShape('nodes/{node}/{...matter}'),
   nodeStorage: keyShape('storage/{node}/{storage}'),
+  backupsOnRoot: keyShape('backup-on-root/{node}/{storage}'),
   share: keyShape('storage/share/{...name}'),
   hungRead: keyShape('storage/stalls/{node}/{...subject}'),
   backupServer: keyShape('storage/pbs:{server}'),

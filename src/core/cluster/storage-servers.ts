@@ -1,21 +1,9 @@
 import { canonicalIp } from '../network/ip-addresses.ts';
 import { isUnusedDisk } from '../pve/volumes.ts';
-import type { ClusterReader, Guest, GuestDetail } from './cluster.ts';
+import type { ClusterReader, GuestDetail } from './cluster.ts';
+import type { StorageServer } from './storages.ts';
 
-/**
- * A Backup Server or a NAS often runs as a guest, or on a node. Its storage then cannot be read while that is down.
- * The data may still lie elsewhere, as on a share behind the Backup Server, so this never proves a loss.
- */
-export interface StorageServer {
-  readonly storage: string;
-  /** The server as the storage's settings name it: an address or a name. */
-  readonly host: string;
-  /** The node that is the server, or that has its guest now. */
-  readonly node: string;
-  /** It is undefined if the server is the node itself, or a guest that the reader may not see. */
-  readonly guest?: Pick<Guest, 'vmid' | 'type' | 'name' | 'status'> | undefined;
-  readonly isHiddenGuest?: true;
-}
+export type { StorageServer };
 
 /** A reader that is not a running bot's knows of none. */
 export const readStorageServers = async (reader: ClusterReader): Promise<readonly StorageServer[]> =>

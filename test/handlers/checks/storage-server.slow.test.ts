@@ -54,7 +54,7 @@ test.each<Row>([
   ['says that the storages could not be read, and refuses nothing', stop(), [note('cannot check')], served, unanswered('diskServers')],
 ])('the check storage-server %s', (_name, ...row) => expectFindings(storageServerCheck, ...row));
 
-test('a shutdown names the storages for disks that the guest serves, and not those for backups', async () => {
+test('a shutdown names the storages for disks and for backups that the guest serves', async () => {
   const spec = demoWorld();
   const nfs = (id: string, content: string) =>
     ({
@@ -68,7 +68,7 @@ test('a shutdown names the storages for disks that the guest serves, and not tho
   const bot = await openTestWorld({ simulator: { world: { ...spec, storages } } });
   bot.guest(200)!.config.scsi1 = 'bulk:200/vm-200-disk-0.qcow2,size=32G';
   await bot.oscar.says('shutdown 110');
-  expect(await bot.oscar.seesRequest('serves the storage bulk (10.1.0.110).', 'away, 200')).not.toContain('dumps');
+  await bot.oscar.seesRequest('serves the storage bulk (10.1.0.110) and dumps', 'away, 200', 'the backups there');
 });
 
 test.each([
