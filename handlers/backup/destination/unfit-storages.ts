@@ -14,23 +14,40 @@ export async function readOwnStorages({ vmid }: Pick<Guest, 'vmid'>, { everythin
   return (await readStorageServers(everything)).flatMap(({ guest, storage }) => (guest?.vmid === vmid ? storage : []));
 }
 
+/** `brief` is the cause alone, for a refusal. */
+export type StorageDanger = PlanDanger & { readonly brief: string };
+
+const dangerOf = (code: PlanDanger['code'], brief: string, harm: string): StorageDanger => ({
+  code,
+  brief,
+  says: `${brief}. ${harm}`,
+});
+
 /** By storage, the danger of writing this guest's backup there. */
 export async function readUnfitStorages(
   guest: Pick<Guest, 'vmid' | 'node'>,
   sources: Sources,
-): Promise<ReadonlyMap<string, PlanDanger>> {
+): Promise<ReadonlyMap<string, StorageDanger>> {
   const [own, moved = []] = await Promise.all([readOwnStorages(guest, sources), sources.storagesOnRootDisk?.()]);
-  const unfit = new Map<string, PlanDanger>();
+  const unfit = new Map<string, StorageDanger>();
   for (const { node, storage } of moved.filter(({ node }) => node === guest.node))
-    unfit.set(storage, {
-      code: 'backup-on-root-disk',
-      says: `${storage} has moved onto the root disk of ${node}, as when its own disk is not mounted. A backup there can fill that.`,
-    });
+    unfit.set(
+      storage,
+      dangerOf(
+        'backup-on-root-disk',
+        `${storage} has moved onto the root disk of ${node}, as when its own disk is not mounted`,
+        'A backup there can fill that.',
+      ),
+    );
   for (const storage of own)
-    unfit.set(storage, {
-      code: 'backup-into-itself',
-      says: `The guest serves ${storage} itself. A backup there may hang, and cannot be read while the guest is down.`,
-    });
+    unfit.set(
+      storage,
+      dangerOf(
+        'backup-into-itself',
+        `The guest serves ${storage} itself`,
+        'A backup there may hang, and cannot be read while the guest is down.',
+      ),
+    );
   return unfit;
 }
 

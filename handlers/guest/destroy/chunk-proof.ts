@@ -1,7 +1,6 @@
 import { guestTypeOfBackup } from '../../../src/core/backups/backup-owner.ts';
-import { makeCheckedPlan } from '../../../src/core/changes/checked-plan.ts';
 import type { Backup, Guest } from '../../../src/core/cluster/cluster.ts';
-import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
+import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { throwRefusal } from '../../../src/core/failure.ts';
 import { destroyStep } from '../../../src/core/operations/guest/destroy.ts';
 import { type PlannedStep, RUN_MARKER } from '../../../src/core/plans/plan.ts';
@@ -9,9 +8,7 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { readGuestBackups } from '../../backup/inventory/guest-backups.ts';
 import { withUnlocking } from '../../backup/restore-test/copy-steps.ts';
-import { backupTest } from '../../backup/test.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
-import { checks } from '../../checks/index.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import type { BaseRestoreIntent } from '../restore/intent.ts';
 import { copyGuardsAndLocks, resolveRestoredCopy, restoreCopySteps, restoredCopyIntent } from '../restore/plan-copy.ts';
@@ -84,8 +81,7 @@ async function planTest(guest: Guest, from: string, asked: PlanContext<ChunkProo
     },
   ];
   // A check that refuses the test, as for a guest that only root can restore, must not refuse the destroy.
-  const draft: PlanBody = { target: guestTarget(guest), title: 'Test its backup', intent: {}, steps };
-  await makeCheckedPlan({ ...backupTest, plan: async () => draft }, {}, { ...asked, previous: undefined }, checks);
+  await asked.assertStepsPass?.({ target: guestTarget(guest), steps }, { ...asked, previous: undefined });
   const { node, vmid, name, backup, at, guest: label } = restoredCopyIntent(guestLabel(guest), chosen);
   return { intent: { testCopy: { guest: label, node, vmid, name, backup, at, start: false } }, steps, locks, reserves };
 }

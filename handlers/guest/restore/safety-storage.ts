@@ -71,8 +71,7 @@ export async function chooseSafetyStorage(request: SafetyRequest, context: PlanC
   for (const storage of soundFirst) {
     if (unreadOn && (await mayShareDatastore(storage, unreadOn, context))) continue;
     try {
-      const why =
-        harmful.get(storage.id)?.says.split('. ')[0] ?? (await whyNotEncrypted(storage, { backups, jobs }, context));
+      const why = harmful.get(storage.id)?.brief ?? (await whyNotEncrypted(storage, { backups, jobs }, context));
       if (why) throwRefusal('conflict', { why, next: orElse });
       if (unreadOn || !usual.includes(storage.id)) await assertIsSpare(storage, request, context);
       return {

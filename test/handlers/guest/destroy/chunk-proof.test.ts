@@ -1,11 +1,14 @@
 import { test } from 'vitest';
+import { checks } from '../../../../handlers/checks/index.ts';
+import { assertStepsPass } from '../../../../src/core/changes/checked-plan.ts';
 import { expectPlan, type Row, typed } from '../../../support/commands/command-cases.ts';
 import { backup, backupJob, GIB } from '../../../support/commands/fake-cluster-reader.ts';
-import { storage, world } from '../../../support/commands/scenario.ts';
+import { inContext, storage, world } from '../../../support/commands/scenario.ts';
 
 const earlier = (...parts: object[]) =>
   world({ backupJobs: [backupJob('nightly', [110])], backups: parts.map((part, n) => backup(110, 11 + 24 * n, part)) });
 const onServer = storage('backups', { type: 'pbs' });
+const withChecks = inContext(() => ({ assertStepsPass: (draft, context) => assertStepsPass(draft, context, checks) }));
 const PLAIN = { sent: [{ protected: 1 }, { purge: 1 }], preview: { lines: [/last backup/, /^It has no snapshots/] } };
 const TESTED = { intent: { testCopy: { start: false } } };
 const AWAITS = { intent: { awaitsVerification: true }, steps: [{}, { gate: { probes: [{ mustBeVerified: true }] } }] };
@@ -16,9 +19,9 @@ test.each<Row>([
   ['needs none as the first one', PLAIN, earlier(), onServer],
   ['needs none after a verified one', PLAIN, earlier({ verified: 'ok' }, {}), onServer],
   ['needs none after one that was restored', PLAIN, earlier({ readAt: 1 }), onServer],
-  ['has an unread one tested, whatever is before that', TESTED, earlier({}, { verified: 'ok' }), onServer],
+  ['has an unread one tested, whatever is before that', TESTED, earlier({}, { verified: 'ok' }), onServer, withChecks],
   ['awaits its verification where a test has no room', AWAITS, earlier({}), onServer, storage('local-zfs', { free: GIB / 100 })],
-  ['awaits it where only root could restore the guest', AWAITS, earlier({}), onServer, ({ world }) => { world.archived = { [world.backups[0]!.volid]: { setup: { unprivileged: false } } }; }],
+  ['awaits it where only root could restore the guest', AWAITS, earlier({}), onServer, withChecks, ({ world }) => { world.archived = { [world.backups[0]!.volid]: { setup: { unprivileged: false } } }; }],
 ])('the last backup %s', (_name, expected, ...given) =>
   expectPlan('ct destroy', expected, typed({ vmid: '110', backup: 'yes' }), ...given),
 );
