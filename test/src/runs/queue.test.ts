@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { rebootStep, shutdownStep, startStep } from '../../../src/core/operations/guest/power.ts';
 import { settingsStep } from '../../../src/core/operations/guest/settings.ts';
+import { lastBackupGate } from '../../../src/core/operations/last-backup.ts';
 import { createSnapshotStep, deleteSnapshotStep } from '../../../src/core/operations/snapshots.ts';
 import type { PlannedStep } from '../../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
@@ -68,6 +69,7 @@ test.each<[string, RequestRecord, RunLane]>([
   ...LONG_COMMANDS,
   ['a backup', goldenRequest('backup-run'), 'urgent'],
   ['new access', goldenRequest('ssh-grant'), 'short'],
+  ['a destroy with a last backup', requestOf([{ ...note(), gate: lastBackupGate({ ...CT, name: 'a' }, 'pbs', []) }]), 'waiting'],
   ['a recovery', goldenRequest('ct-recover'), 'emergency'],
   ['a move by an override', votedBy('ct-migrate', 'confirm', 'break-glass'), 'emergency'],
 ])('the lane of %s', (_, request, lane) => expect(runLaneOf(request)).toBe(lane));
@@ -79,6 +81,7 @@ test.each<[RunLane, RunLane, number, number, boolean]>([
   ['short', 'short', 8, 29_999, true],
   ['short', 'short', 8, 30_000, false],
   ['emergency', 'emergency', 8, 0, false],
+  ['waiting', 'waiting', 8, 0, false],
 ])('a %s run beside %s ones (%i, begun %i ms ago) waits: %s', (lane, others, count, ageMs, waits) => {
   const runs = Array.from({ length: count }, () => ({ lane: others, since: 1000 }));
   expect(fullLaneNote(lane, runs, 1000 + ageMs) !== undefined).toBe(waits);

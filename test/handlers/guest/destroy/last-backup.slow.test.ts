@@ -51,6 +51,18 @@ test('the line on the result brings the guest back, with its pool', async () => 
   await world.alice.reads(`restore CT 115 ${config['hostname']} on ${node}, with its old number`, 'joins its pool');
 });
 
+test('a destroy that waits for the verification holds up no backup of its node', async () => {
+  const world = await destroyingWhileVerified();
+  const { node } = world.guest(115)!;
+  const neighbour = [...world.simulator.world.state.guests.values()].find(
+    (one) => one.node === node && one.vmid !== 115,
+  )!;
+  await world.oscar.says(`backup run ${neighbour.vmid} storage:backups`);
+  await world.oscar.runsIt(`${neighbour.vmid}`);
+  await world.becomes('done', 'backup run');
+  expect(world.guest(115)).toBeDefined();
+});
+
 test('a guest stays if its last backup fails its verification', async () => {
   const world = await destroyingWhileVerified();
   world.simulator.backups.damage(lastBackup(world).volid);
