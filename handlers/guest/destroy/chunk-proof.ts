@@ -3,6 +3,7 @@ import type { Backup, Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { throwRefusal } from '../../../src/core/failure.ts';
 import { destroyStep } from '../../../src/core/operations/guest/destroy.ts';
+import type { Lock } from '../../../src/core/plans/lock-names.ts';
 import { type PlannedStep, RUN_MARKER } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
@@ -24,7 +25,7 @@ export type ChunkProof = { readonly testCopy?: BaseRestoreIntent; readonly await
 export interface PlannedProof {
   readonly intent: ChunkProof;
   readonly steps: readonly PlannedStep[];
-  readonly locks: readonly string[];
+  readonly locks: readonly Lock[];
   readonly reserves: readonly string[];
   readonly whyNoTest?: string;
 }

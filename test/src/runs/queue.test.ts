@@ -69,7 +69,7 @@ test.each<[string, RequestRecord, RunLane]>([
   ...LONG_COMMANDS,
   ['a backup', goldenRequest('backup-run'), 'urgent'],
   ['new access', goldenRequest('ssh-grant'), 'short'],
-  ['a destroy with a last backup', requestOf([{ ...note(), gate: lastBackupGate({ ...CT, name: 'a' }, 'pbs', []) }]), 'waiting'],
+  ['a destroy with a last backup', requestOf([{ ...note(), gate: lastBackupGate(CT, 'pbs', []) }]), 'waiting'],
   ['a recovery', goldenRequest('ct-recover'), 'emergency'],
   ['a move by an override', votedBy('ct-migrate', 'confirm', 'break-glass'), 'emergency'],
 ])('the lane of %s', (_, request, lane) => expect(runLaneOf(request)).toBe(lane));

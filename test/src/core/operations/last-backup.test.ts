@@ -1,4 +1,5 @@
 import { test } from 'vitest';
+import type { BackupFile } from '../../../../src/core/backups/backups.ts';
 import {
   api,
   CT,
@@ -24,7 +25,7 @@ const ofContainer =
   (scenario) => {
     listed({ volid: `pbs:backup/ct/103/${time}` })(scenario);
     const top = ['srv', ...Array.from({ length: folders }, String)].map((name) => ({ name, type: 'directory' }));
-    const tree = new Map([
+    const tree = new Map<string, BackupFile[]>([
       ['/', top],
       ['/srv', [{ name: '.pxarexclude', type: 'file', size: text.length }]],
     ]);
