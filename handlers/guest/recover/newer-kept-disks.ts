@@ -29,14 +29,18 @@ import { readLostConfig } from './restore-source.ts';
 
 /** In a second outage, the disks that the first one has left on another node may be newer than the backup. */
 
-/** Lists what nodes that are up keep of the guest, the newest first. */
-export async function readKeptElsewhere(guest: Guest, context: PlanContext): Promise<readonly KeptDisks[]> {
+/** Lists what other nodes keep of the guest, the newest first. The disks of a node that is off are unchecked. */
+export async function readKeptElsewhere(
+  guest: Guest,
+  context: Pick<PlanContext, 'everything' | 'kept' | 'reader'>,
+  which: 'seen' | 'also-unchecked' = 'seen',
+): Promise<readonly KeptDisks[]> {
   const records = await readSetAside(context.kept, context.reader.name);
   const own = records.filter(
     ({ vmid, type, node }) => vmid === guest.vmid && type === guest.type && node !== guest.node,
   );
   const found = await findKeptDisks(own, context.everything);
-  return found.filter(({ volids, isUnchecked }) => volids.length > 0 && !isUnchecked);
+  return found.filter(({ volids, isUnchecked }) => volids.length > 0 && (!isUnchecked || which === 'also-unchecked'));
 }
 
 export function newerKeptDangers(

@@ -79,6 +79,7 @@ export async function planRestore(
     setAsideOn: runningNode ? guest.node : to,
     whileOff,
     beforeStart,
+    staysIgnored,
     mayNotStart: !!obstacles,
   };
   return {

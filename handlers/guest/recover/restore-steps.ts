@@ -28,6 +28,8 @@ export interface RestoreStepsFrame {
   readonly whileOff?: OffNode | undefined;
   /** If its start fails, it stays on its new node, since only there can its settings be changed. */
   readonly mayNotStart?: boolean;
+  /** HA ignores the guest afterwards. */
+  readonly staysIgnored?: boolean | undefined;
   /** These steps come right before the start. */
   readonly beforeStart?: readonly PlannedStep[] | undefined;
 }
@@ -41,7 +43,7 @@ export type StepsChoice = Pick<
 export function recoveryRestoreSteps(
   guest: Guest,
   chosen: StepsChoice,
-  { aside, setAsideOn, whileOff, beforeStart = [], mayNotStart }: RestoreStepsFrame,
+  { aside, setAsideOn, whileOff, beforeStart = [], mayNotStart, staysIgnored }: RestoreStepsFrame,
   context: Pick<PlanContext, 'asker' | 'zone'>,
 ): readonly PlannedStep[] {
   const { archived, backup, drives, lacks, lost, oldDriveRemoval, place, reattached } = chosen;
@@ -50,10 +52,14 @@ export function recoveryRestoreSteps(
   const [hold, setAside] = setAsideSteps(aside, place.node, { by: setAsideOn, from: guest.node });
   const ifAtHome = { home: { node: aside.node, type, vmid }, elsewhere: place.node };
   const goesWith = setAside.name;
-  const { onboot, volumes } = setupOfLostGuest(lost);
+  const { volumes } = setupOfLostGuest(lost);
   const kept = volumes.filter(({ key }) => !reattached.includes(key));
-  const lack = lacks.length > 0 && { lacks, hadOnboot: onboot };
-  const contents = keptContentsStep(aside, { ...contentsBesideBackup(kept, backup, archived), ...lack });
+  const lack = lacks.length > 0 && { lacks };
+  const contents = keptContentsStep(aside, {
+    ...contentsBesideBackup(kept, backup, archived),
+    ...lack,
+    ...(staysIgnored && { isIgnoredByHa: true }),
+  });
   const attachments = reattached.map((key) => reattachDiskStep(restored, { key, line: lost.config[key] ?? '' }, true));
   const stays = mayNotStart && {
     sparesRest: `${guestLabel(guest)} stays on ${place.node}, also when ${aside.node} returns.`,

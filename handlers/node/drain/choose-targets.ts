@@ -2,6 +2,7 @@ import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { scoreBackupHarm } from '../../backup/losses/harm-by-node.ts';
+import { assumeOldDrivesRemoved, planOldDriveRemovals } from '../../guest/migration/old-cloud-init.ts';
 import { assumeNodesUpgraded, readMigrationFacts } from '../../guest/migration/read-facts.ts';
 import type { NodeGuests } from '../maintenance/guests.ts';
 import { committedMemoryByNode } from './capacity.ts';
@@ -36,9 +37,11 @@ export async function chooseDrainTargets(
   const approvedTargets = new Map(approvedMoves.map(({ vmid, to }) => [vmid, to]));
   const read = async (listed: Guest): Promise<LeavingGuest> => {
     const [guest, facts] = await Promise.all([everything.guestDetail(listed), readMigrationFacts(listed, context)]);
+    const driveRemovals = await planOldDriveRemovals(guest, facts, context);
     return {
       guest,
-      facts: assumeNodesUpgraded(facts, upgraded),
+      facts: assumeNodesUpgraded(assumeOldDrivesRemoved(facts, guest.vmid, driveRemovals.values()), upgraded),
+      driveRemovals,
       managed: services.has(guest.vmid),
       approvedTarget: approvedTargets.get(guest.vmid),
       updated,

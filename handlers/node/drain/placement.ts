@@ -3,6 +3,7 @@ import type { CardText } from '../../../src/core/chat/card.ts';
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import { haSid } from '../../../src/core/ha/ha.ts';
 import { haChoicesFor, haMovesBecause, haMoveTo, haPlacementOf } from '../../../src/core/ha/ha-moves.ts';
+import type { PlannedStep } from '../../../src/core/plans/plan.ts';
 import { formatBytes, formatDuration } from '../../../src/core/text/format.ts';
 import { nodeRefusalLines } from '../../cards/node-refusals.ts';
 import { estimateBytesToCopy, secondsToCopy } from '../../guest/migration/downtime.ts';
@@ -22,6 +23,8 @@ export interface LeavingGuest {
   /** The guest is under HA, so HA does the move, also when the bot asks for it. */
   readonly managed: boolean;
   readonly approvedTarget?: string;
+  /** By node, the step that deletes the VM's old cloud-init drive there. `facts` count on them. */
+  readonly driveRemovals?: ReadonlyMap<string, PlannedStep>;
   /** Where its own node is updated before it leaves, these are the nodes that are updated too. */
   readonly updated?: ReadonlySet<string>;
 }
