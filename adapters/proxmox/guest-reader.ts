@@ -9,6 +9,7 @@ import type { ContainerInterface, VmInterface } from '../../src/core/cluster/net
 import { Failed, fail } from '../../src/core/failure.ts';
 import * as schema from '../../src/core/pve/answers/for-commands.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
+import { hasNameOfBlankGuest } from '../../src/core/pve/blank-guest.ts';
 import { parseGuestSetup, parseSnapshotVolumes, parseTags } from '../../src/core/pve/guest-config.ts';
 import { isGuestResource } from '../../src/core/pve/guest-status.ts';
 import { brokenNextIdRule } from '../../src/core/pve/next-id.ts';
@@ -44,10 +45,12 @@ export class GuestReader extends StorageReader {
 
   async #withRecalledGuests(listed: readonly schema.ResourceRow[]): Promise<readonly schema.ResourceRow[]> {
     const rows = [...listed];
+    const offline = new Set(listed.flatMap((row) => (row.type === 'node' && row.status !== 'online' ? row.node : [])));
     for (const [index, row] of listed.entries()) {
-      if (!isGuestResource(row) || row.name) continue;
+      if (!isGuestResource(row)) continue;
+      if (row.name && !(hasNameOfBlankGuest(row) && offline.has(row.node))) continue;
       const known = await this.#recallGuest?.(row.vmid);
-      rows[index] = { ...row, name: known?.name, template: known?.template ?? row.template };
+      rows[index] = { ...row, name: known?.name ?? row.name, template: known?.template ?? row.template };
     }
     return rows;
   }

@@ -28,6 +28,11 @@ export class Simulation {
   }
 
   login(state: ClusterState, authorization: string | undefined): ApiCaller {
+    // The programs of a simulated shell call the API, but act as root itself, which no token does.
+    if (authorization?.startsWith('RootShell ')) {
+      const { user } = this.login(state, authorization.slice('RootShell '.length));
+      if (user === 'root@pam') return { full: user, user };
+    }
     if (!authorization?.startsWith('PVEAPIToken=')) throw new ApiError(401, 'No ticket', { bare: true });
     const caller = this.access.login(state, authorization);
     if (!caller) throw new ApiError(401, 'Authentication failed!', { bare: true });

@@ -44,7 +44,8 @@ function clusterStatus(call: RouteCall): unknown[] {
 /** The last report of a pool stands for five minutes, like that of any storage (PVE 9.2). */
 function poolUnreportedSince({ world }: RouteCall, name: string, id: string): number | undefined {
   const node = world.node(name);
-  if (!node.exported?.has(id) && !node.slowPools?.has(id)) node.unreportedSince?.delete(id);
+  const isDown = node.exported?.has(id) || node.slowPools?.has(id) || world.thinPools.activationError(name, id);
+  if (!isDown) node.unreportedSince?.delete(id);
   else if (!node.unreportedSince?.has(id))
     node.unreportedSince = new Map(node.unreportedSince).set(id, world.clock.now());
   return node.unreportedSince?.get(id);

@@ -145,6 +145,8 @@ function lastReported({ entry, world }: RouteCall, guest: SimulatedGuest, now: n
   if (world.node(guest.node).hasNoReports) return undefined;
   if (world.reaches(entry, guest.node))
     return guest.unreported ? { ...guest, running: false } : world.reports.of(guest);
+  const blank = world.reports.ofFailedRestore(guest.vmid);
+  if (blank) return blank;
   const { lost } = world.node(guest.node);
   if (!lost || now - lost.at > STATS_STALE_AFTER_MS) return undefined;
   return { ...guest, running: lost.running.has(guest.vmid), startedAt: lost.running.get(guest.vmid) };

@@ -91,6 +91,7 @@ function restoreContainer(call: RouteCall): string {
       // An old container that still has its configuration was not touched, and stays.
       if (old && Object.keys(guest.config).length > 0) guest.lock = undefined;
       else {
+        call.world.reports.afterFailedRestore(guest);
         call.state.guests.delete(vmid);
         call.state.firewalls.delete(vmid);
       }
@@ -156,7 +157,9 @@ async function restoreFromArchive(
   run.log(`Total bytes read: ${root?.used ?? 0} (${Math.round((root?.used ?? 0) / MIB)}MiB, 237MiB/s)`);
   run.log('merging backed-up and given configuration..');
   world.reports.beforeChange(guest);
-  guest.config = { ...mergeConfig(call, withoutRawLines(archived, run)), ...Object.fromEntries(diskLines) };
+  const settings = mergeConfig(call, isRoot(call) ? archived : withoutRawLines(archived, run));
+  const bindMounts = isRoot(call) ? Object.entries(archived).filter(isBindMount) : [];
+  guest.config = { ...settings, ...Object.fromEntries([...bindMounts, ...diskLines]) };
   setIdentity(world, guest, identity);
   call.disks.restore(backup, guest);
   if (backup.firewall !== undefined) call.state.firewalls.set(guest.vmid, backup.firewall);
@@ -180,13 +183,17 @@ function withoutRawLines({ lxc = '', ...settings }: Record<string, string>, run:
   return { ...settings, lxc: kept.join('\n') };
 }
 
+const isRoot = ({ caller }: RouteCall): boolean => caller.full === 'root@pam';
+
+const isBindMount = ([key, value]: readonly [string, string]): boolean => /^mp\d+$/.test(key) && value.startsWith('/');
+
 /** The disks that the call gives, or else those of the backup. Only root can restore a bind mount. */
 function disksToRestore(call: RouteCall, archived: Record<string, string>): readonly DiskRequest[] {
   const isDisk = ([key]: readonly [string, string]) => /^(rootfs|mp\d+)$/.test(key);
   const given = Object.entries(call.params).filter(isDisk);
   if (given.length > 0) return given.map(([key, text]) => parseDiskRequest(call, key, text));
   return Object.entries(archived)
-    .filter(isDisk)
+    .filter((entry) => isDisk(entry) && !(isRoot(call) && isBindMount(entry)))
     .map(([key, value]) => {
       if (value.startsWith('/')) throw new Error(`restoring '${key}' to bind mount is only possible for root`);
       const options = value.split(',').slice(1);

@@ -174,6 +174,7 @@ async function restoreFromArchive(
   } catch (error) {
     for (const { volid, node } of allocated) world.dropVolume(volid, node);
     guest.lock = undefined;
+    world.reports.afterFailedRestore(guest);
     run.log(
       `error before or during data restore, some or all disks were not completely restored. VM ${guest.vmid} state is NOT cleaned up.`,
     );
@@ -207,6 +208,7 @@ function rescan({ world }: RouteCall, guest: SimulatedGuest, ofOldConfig: readon
 const MAPPING_KINDS: Readonly<Record<string, string>> = { hostpci: 'pci', usb: 'usb', virtiofs: 'dir' };
 
 function requireDeviceRights(call: RouteCall, archived: SimulatedGuest): void {
+  if (call.caller.full === 'root@pam') return;
   for (const { key, mapping } of hostDevicesOf(archived)) {
     const kind = MAPPING_KINDS[key.replace(/\d+$/, '')];
     if (kind === undefined) continue;

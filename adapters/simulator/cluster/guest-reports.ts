@@ -25,6 +25,7 @@ export class GuestReports {
   readonly #clock: SimulatorClock;
   readonly #outdated = new Map<number, Report>();
   readonly #ofDestroyed = new Map<number, Report>();
+  readonly #ofFailedRestores = new Map<number, Report>();
 
   constructor(clock: SimulatorClock) {
     this.#clock = clock;
@@ -50,6 +51,16 @@ export class GuestReports {
     this.formerVmids.add(guest.vmid);
     this.#ofDestroyed.set(guest.vmid, { guest: this.of(guest), until: this.#clock.now() + STATS_STALE_AFTER_MS });
     this.#outdated.delete(guest.vmid);
+  }
+
+  afterFailedRestore(guest: SimulatedGuest): void {
+    const blank = { ...guest, config: {}, running: false };
+    this.#ofFailedRestores.set(guest.vmid, { guest: blank, until: this.#clock.now() + STATS_STALE_AFTER_MS });
+  }
+
+  /** A number keeps its last report, whichever node sent it. A node that is off sends no newer one (PVE 9.3, recorded). */
+  ofFailedRestore(vmid: number): SimulatedGuest | undefined {
+    return this.#unlessExpired(this.#ofFailedRestores.get(vmid))?.guest;
   }
 
   /** Runs a round of pvestatd on every node now. */

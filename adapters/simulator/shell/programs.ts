@@ -34,7 +34,7 @@ function callApi(
   const inQuery = method === 'GET' || method === 'DELETE';
   let url = `${simulator.url(node)}/api2/json${path}`;
   if (inQuery && form) url += `?${form}`;
-  const headers: Record<string, string | number> = { authorization: `PVEAPIToken=${token}` };
+  const headers: Record<string, string | number> = { authorization: `RootShell PVEAPIToken=${token}` };
   if (!inQuery) {
     headers['content-type'] = 'application/x-www-form-urlencoded';
     headers['content-length'] = form.length;

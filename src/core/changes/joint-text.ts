@@ -18,7 +18,9 @@ export type RefusedGuest = OfGuest & { readonly failure: Failure };
 /** Keeps what the titles of all guests say: `Move 3 guests to ovh3`, also where they come from different nodes. */
 export function jointTitle(planned: readonly PlannedGuest[]): string {
   const titles = planned.map(({ guest, plan }) => {
-    const [before = '', after = ''] = plan.title.replace(/(?<=replication) \d+-\d+:/, ' of').split(guestLabel(guest));
+    // A recovery takes the name from the guest's config, since the list may have none or a wrong one.
+    const label = guestLabel(plan.recovery ? { ...guest, name: plan.target.name } : guest);
+    const [before = '', after = ''] = plan.title.replace(/(?<=replication) \d+-\d+:/, ' of').split(label);
     return { whole: plan.title, before, clauses: after.split(/(?=[:,] | (?:on|from|to) )/) };
   });
   const [first, ...others] = titles;

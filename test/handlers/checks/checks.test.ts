@@ -220,6 +220,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'guest-settings': 'sockets onboot address no-onboot',
   'ha-armed': `start shutdown reboot ${MOVES} ha-add ha-add-stopped ha-start ha-disable maintenance-on maintenance-off`,
   'ha-can-start': 'ha-add ha-add-stopped ha-start ha-disable ha-failback rule-set rule-remove',
+  'ha-meets-old-disks': 'ha-add ha-add-stopped ha-start ha-disable',
   'ha-partners': `shutdown ${MOVES}`,
   'room-for-all': `start ${MOVES} ${SIZES} onboot no-onboot tags address recover resize-disk back-up
     job-add job-run job-enable job-disable job-remove`,

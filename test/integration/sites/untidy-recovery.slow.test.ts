@@ -95,7 +95,7 @@ async function pasteRootLines(world: World): Promise<void> {
     const [, node, lines = ''] = /as root on (\w+): (.*)$/.exec(note) ?? [];
     if (node === undefined) continue;
     await world.oscar.reads(lines);
-    expect(await shells.type(node, lines), note).toMatchObject({ code: 0 });
+    expect(await shells.type(node, lines), note).toMatchObject({ code: 0, err: '' });
   }
   clearInterval(clock);
   await shells.close();
