@@ -136,11 +136,13 @@ async function readPlacesWithoutDrives(guest: Guest, source: RestoreSource, wher
   });
   const { devices = [], snippets = [] } = setupOfLostGuest(source.lost);
   const isTiedToNode = devices.length + snippets.length > 0;
-  const rankOfOwnNode = lostPool === undefined ? 0 : { empty: -1, failed: isTiedToNode ? -1 : 1 }[lostPool];
+  const rankOfOwnNode = lostPool === 'empty' || isTiedToNode ? -1 : 1;
   const places = await readPossiblePlaces(guest, source, { ...context, everything });
   const withDrives = places.map(async (place) => {
     const { removal, obstacle } = await planAroundOldDrive(guest, place, source, context);
-    const drawbacks = place.drawbacks.toSpliced(1, 0, place.node === guest.node ? rankOfOwnNode : 0);
+    // Its own node lacks nothing but the storage that the restore does without.
+    const [obstacles = 0, ...others] = place.drawbacks;
+    const drawbacks = place.node === guest.node && lostPool ? [0, rankOfOwnNode, ...others] : [obstacles, 0, ...others];
     return { ...place, drawbacks, removal, obstacle: place.obstacle ?? obstacle };
   });
   return Promise.all(withDrives);

@@ -7,6 +7,7 @@ import {
 } from '../../../src/core/backups/restore-room.ts';
 import type { Node, Storage } from '../../../src/core/cluster/cluster.ts';
 import { haStartsGuestsOn } from '../../../src/core/ha/ha-moves.ts';
+import type { PlanDangerCode } from '../../../src/core/plans/danger-codes.ts';
 import { diskForDefaults } from '../../../src/core/pve/copied-disks.ts';
 import { whyArchitectureDiffers } from '../../../src/core/pve/processors.ts';
 import { diskContentType, isAttachedDisk } from '../../../src/core/pve/volumes.ts';
@@ -121,6 +122,11 @@ function findRestorePlace(
 /** A restore empties a CD drive, and root sees to the paths and devices of a node. Memory is counted for all guests. */
 const NO_OBSTACLES = ['medium', 'memory', 'mount', 'device', 'storage'];
 
+const UNSEEN_NEEDS: Partial<Record<PlanDangerCode, string>> = {
+  snippet: 'its hook script and snippets',
+  'bridge-unknown': 'its bridge',
+};
+
 function placeOn(node: Node, { detail }: RecoveryGuest, backup: NewestBackup, after: AfterFailure) {
   const { holdings, freeMemory, lostStorage, takenRoom } = after;
   const to = node.name;
@@ -134,14 +140,14 @@ function placeOn(node: Node, { detail }: RecoveryGuest, backup: NewestBackup, af
   const need = sumOfNeeds([needOn(storage, detail.volumes, backup), ...(earlier ? [earlier] : [])]);
   const { against, risks } = checkCanRunOn(arrivingRestarted(detail, false), node, holdings);
   const obstacle = against.find((one) => !NO_OBSTACLES.includes(obstacleKind(one)));
-  const mayLackSnippet = to !== detail.node && risks.some(({ code }) => code === 'snippet');
+  const unseen = to === detail.node ? undefined : risks.map(({ code }) => UNSEEN_NEEDS[code]).find(Boolean);
   const mayNotFit = (judgeRestoreRoom(storage, [need]) ?? 'fits') !== 'fits';
   const needsMemory = detail.type === 'qemu' && to !== detail.node;
   let hindrance: Hindrance | undefined;
   if (obstacle) hindrance = { why: obstacle.why, isCertain: true };
-  else if (mayLackSnippet)
+  else if (unseen)
     hindrance = {
-      why: `It starts only if ${to} has its hook script and snippets, which the bot cannot see`,
+      why: `It starts only if ${to} has ${unseen}, which the bot cannot see`,
       isCertain: false,
     };
   else if (mayNotFit) hindrance = { why: `Its disks may not fit into ${storage.id} of ${to}`, isCertain: false };

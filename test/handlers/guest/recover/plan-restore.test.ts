@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { failed } from '../../../src/runs/scripted.ts';
-import { job } from '../../../support/commands/fake-cluster-reader.ts';
+import { type FakeWorld, job } from '../../../support/commands/fake-cluster-reader.ts';
 import {
   CONTAINER,
   changeGuest,
@@ -36,7 +36,9 @@ test('the guest has the name of its config, though Proxmox lists that of a faile
 });
 
 test('a shared disk that is attached again is not among the kept ones', async () => {
-  const plan = await recovering({ config: { ...VM, scsi1: SHARED } });
+  const arrange = ({ storages }: FakeWorld) =>
+    Object.assign(storages['ovh4']!.at(-1)!, { content: ['backup', 'images'] });
+  const plan = await recovering({ config: { ...VM, scsi1: SHARED }, arrange });
   expect(stepOf(plan, 'hold')?.call).toMatchObject({ value: { volumes: ['local-zfs:vm-117-disk-0'] } });
   expect(stepOf(plan, 'contents')?.call).toMatchObject({ value: { unsaved: [] } });
   expect(plan.guests?.flatMap(({ actions }) => actions.map(({ risk }) => risk))).not.toContain('destructive');

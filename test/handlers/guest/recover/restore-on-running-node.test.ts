@@ -33,7 +33,7 @@ test.each<[string, Outage, string | RegExp]>([
   ['under HA on a failed pool stays ignored', { pool: 'failed', arrange: underHa }, `disable,ignore,${RESTORED}`],
   ['under HA on an empty pool goes back to HA', { pool: 'empty', arrange: underHa }, 'disable,ignore,hold,aside,restore,contents,keep,manage,start'],
   ['that HA has moved stays ignored', { pool: 'empty', arrange: movedByHa, around: FENCED }, `disable,ignore,${RESTORED}`],
-  ['that HA has moved waits while its old node answers', { pool: 'empty', arrange: (world) => [movedByHa(world), (world.answering = ['ovh3'])] }, 'ovh3 is still running'],
+  ['that HA has moved waits while its old node answers', { pool: 'empty', arrange: (world) => [movedByHa(world), Object.assign(world, { answering: ['ovh3'] })] }, 'ovh3 is still running'],
 ])('a guest %s', async (_, outage, expected) => {
   expect(await outcomeOf(outage)).toMatch(expected);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { answerOf } from '../../../support/commands/call-command.ts';
-import { backup, type FakeGuest, type FakeWorld, GIB } from '../../../support/commands/fake-cluster-reader.ts';
+import { type FakeGuest, type FakeWorld, GIB } from '../../../support/commands/fake-cluster-reader.ts';
 import { nodesAllowing } from '../../../support/commands/fake-nodes.ts';
 import { markdownOf, partOf, world } from '../sample-cluster.ts';
 
@@ -33,8 +33,8 @@ test.each<[string, (cluster: FakeWorld) => unknown, string, boolean, string]>([
   ['with a disk in no backup', change({ volumes: [ROOT, { ...ROOT, key: 'mp0', volid: 'local-zfs:117-disk-1', notBackedUp: true }] }), 'would lack mp0', false, 'lack a disk: 117'],
   ['with local and shared disks', change({ volumes: [ROOT, { ...ROOT, key: 'mp0', storage: 'backups', volid: 'backups:1' }] }), 'Only a copy is possible', false, 'Only a copy is possible'],
   ['that may not fit', change({ volumes: [{ ...ROOT, bytes: 9000 * GIB }] }), 'may not fit', true, 'It is unknown whether these come back: 117'],
-  ['that may lack memory', (cluster) => [change({ type: 'qemu', memoryTotal: 9000 * GIB })(cluster), (cluster.backups = [backup(117, 1)])], 'too little memory', true, 'It is unknown'],
-  ['whose bridge no other node has', change({ networks: [{ name: 'eth0', bridge: 'vmbr9' }] }), 'vmbr9', false, 'must wait'],
+  ['that may lack memory', change({ type: 'qemu', memoryTotal: 9000 * GIB }), 'too little memory', true, 'It is unknown'],
+  ['whose bridge no other node has', change({ networks: [{ name: 'eth0', bridge: 'vmbr9' }] }), 'has its bridge', true, 'It is unknown'],
   ['for which no node has a storage', withoutPools, 'No node that is left', false, 'must wait'],
   ['outside the enforced numbers', (cluster) => (cluster.nextIdRule = { lower: 500, upper: 600, isUnique: false }), 'next-id', false, 'next-id keeps'],
   ['whose Backup Server is on another node', servedOn('ovh4'), 'restores it with one approval', true, 'brings 1 of those back'],

@@ -6,7 +6,7 @@ import { type FakeWorld, fakeView, withNodesOff } from '../../../support/command
 const off = (world: FakeWorld) => withNodesOff(world, 'ovh4');
 const inError = (world: FakeWorld) => [
   off(world),
-  (world.services = [{ sid: 'ct:117', node: 'ovh2', crmState: 'error', state: 'error' }]),
+  world.services.push({ sid: 'ct:117', node: 'ovh2', crmState: 'error', state: 'error' }),
 ];
 
 // biome-ignore format: this is a table
@@ -21,7 +21,7 @@ test.each<[string, string, Outage, object, string]>([
   ['a guest that HA has moved away from its disks', 'ovh4', { pool: 'empty', arrange: off }, { downWith: 'ovh4' }, '117'],
   ['such a guest of which monitoring knows nothing', 'ovh4', { pool: 'empty', arrange: inError }, {}, '117'],
   ['not one that another node had', 'ovh4', { pool: 'empty', arrange: inError }, { downWith: 'ovh3' }, 'No guest is left'],
-  ['not one that HA has moved to its replica', 'ovh4', { pool: 'empty', arrange: (world) => [off(world), (world.disksOn = {})] }, { downWith: 'ovh4' }, 'No guest is left'],
+  ['not one that HA has moved to its replica', 'ovh4', { pool: 'empty', arrange: (world) => Object.assign(off(world), { disksOn: {} }) }, { downWith: 'ovh4' }, 'No guest is left'],
 ])('a node stands for %s', async (_, name, outage, seen, expected) => {
   const { world } = worldAfter(outage);
   const node = world.nodes.find((one) => one.name === name)!;
