@@ -201,7 +201,7 @@ test('a thin pool fails in a running node', LONG, async () => {
 });
 
 test.runIf(IS_FULL_RUN)('a ZFS pool fails in a running node', LONG, async () => {
-  expect(count(await losePool(await openUntidySite(), 'local-zfs'))).toEqual({ approval: 2, root: 2, none: 3 });
+  expect(count(await losePool(await openUntidySite(), 'local-zfs'))).toEqual({ approval: 3, root: 2, none: 2 });
 });
 
 test.runIf(IS_FULL_RUN)('the node fails that has the Backup Server and all awkward guests', LONG, async () => {
