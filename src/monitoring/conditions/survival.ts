@@ -143,7 +143,8 @@ export function survivalOutcomes(memory: MemoryWithAlerts, world: DetectorWorld,
     if (!outcome.guest || !(outcome.guest.vmid in world.guests)) return [];
     const alert = open[ALERT_KEYS.survival.of(outcome.guest)];
     if (outcome.state === 'bad' && alert?.told) return [outcome];
-    if (isUndecided) return [];
+    if (isUndecided)
+      return alert?.told ? [{ ...outcome, state: 'excused', by: 'its next copy', until: at + 5 * MINUTE }] : [];
     if (isUnderHa && outcome.survival?.hasUncheckedDevices)
       return [{ ...outcome, state: 'unknown', why: 'the mapped devices of other nodes cannot be checked' }];
     if (outcome.state !== 'bad') return [outcome];
@@ -168,6 +169,14 @@ function withDisarmedHa(judged: readonly Outcome[], world: DetectorWorld): Outco
   const vmids = new Set(running.map(({ vmid }) => vmid));
   return [...disarmed, ...judged.filter(({ guest, state }) => state === 'bad' || !vmids.has(guest?.vmid ?? 0))];
 }
+
+/** The alerts of these guests can neither stay for a reason nor end, until a copy of their disks has been made. */
+export const guestsAwaitingCopies = ({ check, open }: MemoryWithAlerts): number[] =>
+  Object.values(open).flatMap(({ told }) => {
+    if (!told) return [];
+    const verdict = check?.verdicts[told.vmid];
+    return verdict?.isUndecided && verdict.outcome.state === 'good' ? told.vmid : [];
+  });
 
 /** The guests that may not come back, whether that is a problem or only a remark. */
 export const weakGuestsIn = ({ check }: Memory): number[] =>

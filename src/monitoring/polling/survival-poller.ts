@@ -7,8 +7,15 @@ import { Failed } from '../../core/failure.ts';
 import type { CheckSurvival } from '../../core/ha/survival-check.ts';
 import { memoryOf } from '../all-detectors/detector-list.ts';
 import type { DetectorMemory } from '../all-detectors/index.ts';
-import { SURVIVAL_ENDPOINT, type SurvivalAnswer, survivalDetector, weakGuestsIn } from '../conditions/survival.ts';
+import {
+  guestsAwaitingCopies,
+  SURVIVAL_ENDPOINT,
+  type SurvivalAnswer,
+  survivalDetector,
+  weakGuestsIn,
+} from '../conditions/survival.ts';
 import { configEndpoint, GUEST_CONFIG_PATH, readGuestConfig } from '../detection/guest-configs.ts';
+import { syncsOfPresentDisks } from '../detection/world.ts';
 import { haDetector, nodeTables } from '../detectors/ha/index.ts';
 import { configuredReplicationJobs } from '../detectors/replication/job.ts';
 import type { KnownCluster } from './poll-schedule.ts';
@@ -33,6 +40,7 @@ export class SurvivalPoller {
   /** HA's guests and the replication jobs, as they were last seen. */
   #services = '';
   #jobs = '';
+  #copies = '';
   #changes = noChanges();
 
   constructor(connection: ClusterConnection, parts: PollerParts, see: (answer: Observation) => Promise<void>) {
@@ -79,6 +87,7 @@ export class SurvivalPoller {
     // Without quorum, a node knows only a frozen past.
     if (!checkSurvival || !known.ha || known.ha.quorate === false) return;
     this.#noteServices(known);
+    this.#noteAwaitedCopies(own, memory);
     if (!this.#isDue(own, isUnsettled, at)) return;
 
     const weakBefore = weakGuestsIn(own);
@@ -101,13 +110,22 @@ export class SurvivalPoller {
     this.#services = services;
   }
 
+  /** The copy of a new job decides an alert that is still open, and it ends after the run that added the job. */
+  #noteAwaitedCopies(own: OwnMemory, { world }: DetectorMemory): void {
+    const awaited = guestsAwaitingCopies(own);
+    const copies = Object.values(syncsOfPresentDisks(world)).filter(({ guest }) => awaited.includes(guest));
+    const listed = copies.map(({ guest, lastSync }) => `${guest}@${lastSync}`).join();
+    if (listed !== '' && listed !== this.#copies) this.noteChangeByBot(awaited);
+    this.#copies = listed;
+  }
+
   #isDue(own: OwnMemory, isUnsettled: boolean, at: number): boolean {
     const pause = pauseBeforeCheck({
       changes: this.#changes,
       hasLastCheckFailed: own.failure !== undefined,
       isUnsettled,
       ageOfVerdicts: secondsSince(own.renewedAt, at),
-      hasWeakGuests: weakGuestsIn(own).length > 0,
+      hasWeakGuests: weakGuestsIn(own).length > 0 || guestsAwaitingCopies(own).length > 0,
       isEager: at < this.#eagerUntil,
       isUnconfirmed: isUnconfirmed(own),
     });

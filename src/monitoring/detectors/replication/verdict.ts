@@ -135,8 +135,9 @@ function excusesOf(job: ReplicationJobMemory, found: Finding, scene: ReplicaScen
     : firstRunDueAt(job, skew);
   if (health === 'never-synced') {
     // An overwrite leaves the job's schedule as it was, so its next run is no later than any other.
-    const afterRestore = () =>
-      excuse('its first run after a restore', replicationDeadline(row, world.limits.zone) + skew);
+    // That run fails for a VM, whose new disks share no snapshot with the replica.
+    const awaited = world.guests[row.guest]?.type === 'qemu' ? 'its renewal' : 'its first run';
+    const afterRestore = () => excuse(`${awaited} after a restore`, replicationDeadline(row, world.limits.zone) + skew);
     excuses.push(isRestoredSinceRun(row) ? afterRestore() : excuse('its first run', due));
   }
   if (isQueueHanging(scene)) return excuses;

@@ -55,6 +55,20 @@ test('a change by Bascule that mends the guest resolves its alert with the next 
   expect(await alerts(world)).toMatchObject([{ state: 'resolved' }]);
 });
 
+test('an alert that waits for a first copy ends with the poll that sees it, also after an outage', async () => {
+  const world = await openSite({ ssh: true });
+  await world.simulator.unplug('ovh1');
+  await world.polls();
+  await world.simulator.plug('ovh1');
+  await letTimePass(world, 1);
+  await world.alice.says('replication add 104 ovh4');
+  await world.alice.runsIt('104');
+  await world.becomes('done');
+  await world.polls();
+  await letTimePass(world, 3);
+  expect(await alerts(world)).toMatchObject([{ state: 'resolved' }]);
+});
+
 test('guests that come under HA later share one message, which mentions nobody', async () => {
   const world = await openSite({}, (spec) => void spec.ha?.pop());
   await letTimePass(world, 40, 10);
