@@ -3,7 +3,7 @@ import { expectedOffersInAnswer } from '../../src/core/alerts/expected-offer.ts'
 import type { Incident } from '../../src/core/alerts/incident.ts';
 import { toMs } from '../../src/core/basics/time-units.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
-import { cardTextAsString } from '../../src/core/text/card-text.ts';
+import { cardTextAsString, partsWithRoot } from '../../src/core/text/card-text.ts';
 import { formatIsoDateTime, linesAtMost } from '../../src/core/text/format.ts';
 import { alertIdOption } from '../options/index.ts';
 
@@ -18,11 +18,11 @@ export const alertShow = defineCommand({
   action: 'alert.show',
   risk: 'read',
   needsCluster: false,
-  async answer({ id }, { alerts, mayRun, zone }) {
+  async answer({ id }, { alerts, mayRun, root, zone }) {
     const found = await alerts.get(id);
     const card = await alerts.card(found);
     const { held, news, reminders, kind, key } = found;
-    const posted = linesAtMost(news.map((item) => newsLine(item, zone)).reverse(), MAX_NEWS).reverse();
+    const posted = linesAtMost(news.map((item) => newsLine(item, root, zone)).reverse(), MAX_NEWS).reverse();
     const facts = [...(card.facts ?? []), { label: 'Kind', value: `${kind}, ${key}` }];
     if (held !== undefined) facts.push({ label: 'Not posted', value: held });
     if (reminders > 0) facts.push({ label: 'Reminders', value: String(reminders) });
@@ -32,9 +32,10 @@ export const alertShow = defineCommand({
 });
 
 /** The next steps of earlier news are left out, since they may be wrong by now. The card says what to do now. */
-function newsLine(news: Incident['news'][number], zone: string): string {
+function newsLine(news: Incident['news'][number], root: string, zone: string): string {
   const lines = [news.title, ...news.lines].filter((line) => !adviceOf(line));
-  const text = lines.map(cardTextAsString).join(' / ');
+  // A block of code leaves the bot as it is, so the commands in it are completed here.
+  const text = lines.map((line) => cardTextAsString(partsWithRoot(line, root))).join(' / ');
   const at = news.endedAt ?? news.at ?? news.startedAt;
   if (at === undefined) return text;
   return `${formatIsoDateTime(toMs(at), zone)}  ${text}`;

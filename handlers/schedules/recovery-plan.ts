@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { DAY, toMs, WEEK } from '../../src/core/basics/time-units.ts';
+import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { haStartsGuestsOn } from '../../src/core/ha/ha-moves.ts';
 import { canonicalJson, formatStamp } from '../../src/core/plans/plan.ts';
@@ -17,7 +18,11 @@ export const recoveryPlans = defineSchedule({
   summary: 'Posts the recovery plan each week, and keeps it up to date when something in it changed',
   schedule: '50 * * * *',
   budget: 0,
-  run: (context) => run(context),
+  async run(context) {
+    if (await areGuestsMoving(context)) return 'postponed';
+    await run(context);
+    return undefined;
+  },
 });
 
 /** A plan of a cluster that lacks a node is better than one that is older than this. */
@@ -37,6 +42,12 @@ const memorySchema = z.strictObject({
   /** When the configurations of all guests were last read. */
   readAt: z.number(),
 });
+
+/** A plan from the middle of a return or a drain would show guests where they do not stay. */
+async function areGuestsMoving({ requests }: ScheduleContext): Promise<boolean> {
+  const changes = (await requests(['running'])).flatMap(({ plan }) => changesOfPlan(plan));
+  return changes.some(({ kind }) => kind === 'move' || kind === 'recover');
+}
 
 async function run(context: ScheduleContext): Promise<void> {
   const { clock, cluster, recall, reader, remember, postNotice, zone } = context;
