@@ -68,6 +68,8 @@ const monthlyUpdateSteps = (audit: Audit, nodes: string, fact: Fact, about: stri
   { title: `Press Update ${nodes}`, about, press: `Update ${nodes}`, happened: () => audit.has(fact, 'node update') },
 ];
 
+const REMOVAL_OF_104 = { command: 'replication remove', options: { job: '104-0' } };
+
 const worstNightSteps = ({ world }: Simulator, audit: Audit): readonly GuideStep[] => [
   {
     part: 'One of two nodes dies',
@@ -75,9 +77,9 @@ const worstNightSteps = ({ world }: Simulator, audit: Audit): readonly GuideStep
     about: 'That leaves it only its backups, like most guests of small sites.',
     person: 'alice',
     send: 'replication remove 104-0',
-    happened: () => audit.has('request', 'replication remove'),
+    happened: () => audit.has('request', REMOVAL_OF_104),
   },
-  approvalStep(audit, 'replication remove', 'Approve the removal as Oscar', 'The other guests keep their replicas.'),
+  approvalStep(audit, REMOVAL_OF_104, 'Approve the removal as Oscar', 'The other guests keep their replicas.'),
   {
     title: 'Turn off pve2',
     about: 'pve1 loses quorum. Wait for the alert, which names the guests and what to do.',
@@ -207,7 +209,7 @@ const replicationStep = (audit: Audit): GuideStep => ({
   about: 'You confirm a routine change yourself. The first copy can take a minute.',
   person: 'alice',
   send: 'replication add off-query ovh3',
-  happened: () => audit.has('done', 'replication add'),
+  happened: () => audit.has('done', { command: 'replication add', vmid: 102 }),
 });
 
 const quorumStep = (audit: Audit): GuideStep => ({
@@ -322,7 +324,7 @@ function greenStatusSteps(audit: Audit): readonly GuideStep[] {
       about: 'The tick comes when monitoring has seen all that, within a minute or two.',
       person: 'alice',
       send: 'status',
-      happened: async () => (await audit.has('done', rule)) && audit.has('read', 'cluster status'),
+      happened: () => audit.has('read', 'cluster status', rule),
     },
   ];
 }
@@ -372,7 +374,8 @@ type Wanted =
   | { readonly command: string; readonly vmid?: number; readonly who?: string; readonly options?: object };
 
 interface Audit {
-  has(fact: Fact, wanted: Wanted): Promise<boolean>;
+  /** With `afterDone`, only what has happened since that request was done counts. */
+  has(fact: Fact, wanted: Wanted, afterDone?: Wanted): Promise<boolean>;
   /** Finds the id of the newest such request that has not ended. */
   findOpenRequest(wanted: Wanted): Promise<string | undefined>;
 }
@@ -411,9 +414,12 @@ export function followAudit(store: Pick<Store, 'auditFrom'>): Audit {
     }
   };
   return {
-    async has(fact, wanted) {
+    async has(fact, wanted, afterDone) {
       await readNewEntries();
-      return facts.some((entry) => entry.fact === fact && isWanted(entry.asked, wanted));
+      const from = afterDone
+        ? facts.findIndex((entry) => entry.fact === 'done' && isWanted(entry.asked, afterDone))
+        : 0;
+      return from >= 0 && facts.slice(from).some((entry) => entry.fact === fact && isWanted(entry.asked, wanted));
     },
     async findOpenRequest(wanted) {
       await readNewEntries();

@@ -7,7 +7,11 @@ import type { DemoPanel, DemoSwitch } from '../core/chat/chat.ts';
  * The switches beside the chat break things in the cluster and on GitHub. Their state is read from the simulated
  * world.
  */
-export function demoPanel(simulator: Simulator, siteTroubles = demoTroubles): DemoPanel {
+export function demoPanel(
+  simulator: Simulator,
+  siteTroubles = demoTroubles,
+  more: typeof demoTroubles = [],
+): DemoPanel {
   const { github, world } = simulator;
   const [firstKey = '', secondKey = ''] = github.keys('alice');
   const powerSwitches = (): DemoSwitch[] =>
@@ -17,8 +21,8 @@ export function demoPanel(simulator: Simulator, siteTroubles = demoTroubles): De
     });
   const troubles = () =>
     siteTroubles === demoTroubles && world.guest(NEW_DEMO_VM)?.config['scsi0']
-      ? [...siteTroubles, newVmDiskTrouble]
-      : siteTroubles;
+      ? [...more, ...siteTroubles, newVmDiskTrouble]
+      : [...more, ...siteTroubles];
   const troubleSwitches = (): DemoSwitch[] =>
     troubles().map(({ id, group, label, breaks, mends, isWell }) => {
       const on = isWell(simulator);

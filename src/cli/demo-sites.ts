@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { addPbsBackups } from '../../adapters/simulator/cluster/demo-past.ts';
+import { addPbsBackups, storeConfigsInBackups } from '../../adapters/simulator/cluster/demo-past.ts';
 import { DEMO_SCRIPTS, simulateDemoScripts } from '../../adapters/simulator/demo-scripts.ts';
 import {
   DEMO_VM_SETTINGS,
@@ -34,6 +34,8 @@ export interface DemoSite {
   /** The node that survives the tour. */
   readonly shellOn: string;
   readonly tour: DemoTour;
+  /** The bot is also connected to the Backup Server behind the storage `pbs`. */
+  readonly hasBackupServer?: true;
   /** What the site adds to the config, and to its cluster there. */
   readonly settings?: object;
   readonly cluster: { readonly house: object; readonly [setting: string]: unknown };
@@ -56,6 +58,7 @@ const fourNodes: DemoSite = {
   troubles: demoTroubles,
   shellOn: 'ovh3',
   tour: fourNodesTour,
+  hasBackupServer: true,
   settings: { scripts: DEMO_SCRIPTS },
   cluster: {
     sites: { Roubaix: ['ovh1', 'ovh2'], Strasbourg: ['ovh3', 'ovh4'] },
@@ -108,6 +111,10 @@ const fourNodes: DemoSite = {
       staging.config.agent = '1';
       addPbsBackups(simulator.world, staging);
     }
+    // These were backed up by hand. No job covers them, but they can be recovered when their node fails.
+    for (const guest of [110, 120].flatMap((vmid) => simulator.world.guest(vmid) ?? []))
+      addPbsBackups(simulator.world, guest);
+    storeConfigsInBackups(simulator.world);
     simulateDemoScripts(simulator.world);
   },
 };

@@ -13,7 +13,7 @@ import { openShells } from '../../adapters/simulator/shell/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { openStore } from '../../adapters/store/index.ts';
 import { createWeb } from '../../adapters/web/index.ts';
-import { assembleBot, connectClusters, loadCommands } from '../app.ts';
+import { assembleBot, connectBackupServers, connectClusters, loadCommands } from '../app.ts';
 import { type Config, configSchema } from '../config/schema.ts';
 import { wantedAllowances } from '../config/wanted-allowances.ts';
 import { MINUTE } from '../core/basics/time-units.ts';
@@ -23,6 +23,7 @@ import { fail } from '../core/failure.ts';
 import { type Log, makeLog } from '../core/log.ts';
 import { saveBackupNights } from '../incidents/backup-nights.ts';
 import { connectSsh } from './connect-ssh.ts';
+import { startDemoBackupServer } from './demo-backup-server.ts';
 import { followAudit } from './demo-guide.ts';
 import { demoPanel } from './demo-panel.ts';
 import { DEMO_SITES, type DemoSite } from './demo-sites.ts';
@@ -81,22 +82,24 @@ interface OtherChats {
 export async function startDemo(options: DemoOptions = {}) {
   const { log = makeLog('warn'), site = DEFAULT_SITE } = options;
   const simulator = await startDemoCluster(options);
+  const backupServer = site.hasBackupServer && (await startDemoBackupServer(simulator));
   const store = await openStore({ file: ':memory:' });
   const web = createWeb({
     host: '127.0.0.1',
     port: options.port ?? 0,
     people: site.people.map(({ id, name, about }) => ({ id, name, about })),
     channels: [{ id: 'ops', name: 'ops', about: site.about }],
-    panel: demoPanel(simulator, site.troubles),
+    panel: demoPanel(simulator, site.troubles, backupServer && [backupServer.trouble]),
     guide: { steps: site.tour(simulator, followAudit(store)), afterwards: howToSetUp(), sites: listOtherSites(site) },
     log,
     draw: openPictures(),
   });
   const shells = await openShells(simulator);
   const hookSecret = randomBytes(16).toString('hex');
-  const config = demoConfig(simulator, hookSecret, options.otherChats, site);
+  const config = demoConfig(simulator, hookSecret, options.otherChats, site, backupServer?.settings);
   simulator.allowOnNodes(wantedAllowances(config, 'demo'));
   site.prepare(simulator);
+  backupServer?.runDueJobs();
   simulator.backups.addRunOfEachJob(lastNightOf(simulator.world) - MINUTE);
   await saveBackupNights(store, 'demo', pastBackupNights(simulator.world, zone));
   const bot = assembleBot({
@@ -105,6 +108,7 @@ export async function startDemo(options: DemoOptions = {}) {
     chats: [web, ...(options.otherChats?.chats ?? [])],
     store,
     clusters: connectClusters(config, systemClock, log),
+    pbs: connectBackupServers(config, systemClock),
     ssh: connectSsh(config, systemClock, log),
     clock: systemClock,
     log,
@@ -124,6 +128,7 @@ export async function startDemo(options: DemoOptions = {}) {
     stop: async () => {
       await bot.stop();
       await shells.close();
+      await backupServer?.close();
       await simulator.close();
     },
   };
@@ -148,12 +153,19 @@ export async function startDemoCluster(options: DemoOptions): Promise<Simulator>
   return simulator;
 }
 
-export function demoConfig(simulator: Simulator, hookSecret: string, others?: OtherChats, site = DEFAULT_SITE): Config {
+export function demoConfig(
+  simulator: Simulator,
+  hookSecret: string,
+  others?: OtherChats,
+  site = DEFAULT_SITE,
+  backupServer?: object,
+): Config {
   const house = { vm: { images: DEMO_VM_SETTINGS.images }, ssh: { longest: 'never' }, ...site.cluster.house };
   return configSchema.parse({
     ...others?.settings,
     hooks: { port: 0 },
     clusters: { demo: { ...demoClusterSettings(simulator, hookSecret), ...site.cluster, house, ...others?.cluster } },
+    pbs: backupServer && { vault: { cluster: 'demo', ...backupServer } },
     ...site.settings,
     github: { apiUrl: simulator.github.apiUrl },
     // Somebody who removes a key in the demo should not wait an hour.

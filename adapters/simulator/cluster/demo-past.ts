@@ -1,6 +1,7 @@
 import { type BackupNights, backupNightOf } from '../../../src/core/backups/backup-nights.ts';
 import { GIB } from '../../../src/core/basics/byte-units.ts';
 import { DAY, HOUR, toMs } from '../../../src/core/basics/time-units.ts';
+import { configFileText } from '../api/file-restore.ts';
 import type { SeedPerson } from '../disks/seed.ts';
 import type { SimulatedGithub } from '../github.ts';
 import { listedSize } from './backups.ts';
@@ -91,6 +92,14 @@ export function addPbsBackups(world: World, guest: SimulatedGuest): void {
       notes: configuredGuestName(guest),
     };
     world.volumes.push(volume);
+  }
+}
+
+/** A backup without a config of its own shows that of its guest, and so none once the guest is set aside or destroyed. */
+export function storeConfigsInBackups(world: World): void {
+  for (const backup of world.backups) {
+    const guest = world.guest(backup.vmid ?? 0);
+    if (guest) backup.config ??= configFileText(guest);
   }
 }
 

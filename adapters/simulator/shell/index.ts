@@ -58,9 +58,9 @@ const bashPreamble = (node: string, port: number): string =>
     ...Object.keys(simulatedPrograms).map(bashFunction),
   ].join('\n');
 
-/** `ls` and `mv` are simulated only for paths below /etc/pve. */
+/** `grep`, `ls` and `mv` are simulated only for paths below /etc/pve. */
 function bashFunction(name: string): string {
-  if (name !== 'ls' && name !== 'mv') return `${name}() { simulated ${name} "$@"; }`;
+  if (!['grep', 'ls', 'mv'].includes(name)) return `${name}() { simulated ${name} "$@"; }`;
   return `${name}() { case "$*" in */etc/pve/*) simulated ${name} "$@" ;; *) command ${name} "$@" ;; esac; }`;
 }
 

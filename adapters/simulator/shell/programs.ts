@@ -1,6 +1,7 @@
 import { request } from 'node:https';
 import { toMs } from '../../../src/core/basics/time-units.ts';
 import { guestConfigPath } from '../api/call.ts';
+import { configFileText } from '../api/file-restore.ts';
 import { nodesVisibleFrom } from '../cluster/quorum.ts';
 import { keepConfig } from '../node-program/set-aside.ts';
 import type { Simulator } from '../simulator.ts';
@@ -96,6 +97,7 @@ const guestTool =
     const guestPath = `/nodes/${context.node}/${type}/${id}`;
     if (verb === 'start' || verb === 'stop') return callApiAndWait(context, 'POST', `${guestPath}/status/${verb}`);
     if (verb === 'set') return callApiAndWait(context, 'PUT', `${guestPath}/config`, options);
+    if (verb === 'set') return callApiAndWait(context, 'PUT', `${guestPath}/config`, options);
     if (verb === 'snapshot')
       return callApiAndWait(context, 'POST', `${guestPath}/snapshot`, { snapname: words[2] ?? '', ...options });
     if (verb === 'restore' && type === 'lxc')
@@ -137,12 +139,36 @@ const mv: Program = ([from = '', to = ''], { simulator: { world }, node }) => {
   return {};
 };
 
-/** Bash passes the pattern on unexpanded, since this machine has no such files. */
-const ls: Program = ([pattern = ''], { simulator: { world } }) => {
-  const wanted = new RegExp(`^${RegExp.escape(pattern).replaceAll('\\*', '[^/]*')}$`);
-  const files = [...world.state.guests.values()]
-    .map(({ vmid, node, kind }) => `/etc/pve/${guestConfigPath(node, kind, vmid)}`)
-    .filter((file) => wanted.test(file));
+/** Bash passes the pattern on unexpanded, since this machine has no such files. Kept configs are among them. */
+function configFilesMatching(pattern: string, { simulator: { world }, node }: ProgramContext) {
+  const full = pattern.replace(/^\/etc\/pve\/(?=lxc|qemu-server)/, `/etc/pve/nodes/${node}/`);
+  const wanted = new RegExp(`^${RegExp.escape(full).replaceAll('\\*', '[^/]*')}$`);
+  const live = [...world.state.guests.values()].map((guest) => ({ guest, suffix: '' }));
+  const kept = world.state.keptConfigs.map(({ guest, number }) => ({ guest, suffix: `.kept-${number}` }));
+  return [...live, ...kept]
+    .map(({ guest, suffix }) => ({
+      guest,
+      path: `/etc/pve/${guestConfigPath(guest.node, guest.kind, guest.vmid)}${suffix}`,
+    }))
+    .filter(({ path }) => wanted.test(path));
+}
+
+/** Searches configs. It takes one group of the options -F, -q, -s, -w and -x. */
+const grep: Program = (args, context) => {
+  const [flags = '', text = '', pattern = ''] = args[0]?.startsWith('-') ? args : ['', ...args];
+  const files = configFilesMatching(pattern, context);
+  if (files.length === 0) return failed(flags.includes('s') ? '' : `grep: ${pattern}: No such file or directory`, 2);
+  let source = flags.includes('F') ? RegExp.escape(text) : text;
+  if (flags.includes('w')) source = `(?<!\\w)${source}(?!\\w)`;
+  if (flags.includes('x')) source = `^${source}$`;
+  const wanted = new RegExp(source);
+  const lines = files.flatMap(({ guest }) => configFileText(guest).split('\n')).filter((line) => wanted.test(line));
+  if (lines.length === 0) return { code: 1 };
+  return flags.includes('q') ? {} : { out: lines.join('\n') };
+};
+
+const ls: Program = ([pattern = ''], context) => {
+  const files = configFilesMatching(pattern, context).map(({ path }) => path);
   if (files.length === 0) return failed(`ls: cannot access '${pattern}': No such file or directory`, 2);
   return { out: files.sort().join('\n') };
 };
@@ -186,8 +212,17 @@ const pvesh: Program = async (args, context) => {
   return { out: JSON.stringify(data) };
 };
 
+/** Like the real one, it does not ask whether a guest uses the volume. */
+function freeVolume(volid: string, { simulator: { world }, node }: ProgramContext): ProgramOutput {
+  const isThere = world.volumesOn(node, volid.replace(/:.*/, '')).some((volume) => volume.volid === volid);
+  if (!isThere) return failed(`no such volume '${volid}'`);
+  world.dropVolume(volid, node);
+  return { out: `Removed volume '${volid}'` };
+}
+
 const pvesm: Program = async (args, context) => {
   const { words, options } = parseArguments(args);
+  if (words[0] === 'free') return freeVolume(words[1] ?? '', context);
   if (words[0] === 'extractconfig') {
     const path = `/nodes/${context.node}/vzdump/extractconfig`;
     const { data, error } = await callApi(context, 'GET', path, { volume: words[1] ?? '' });
@@ -237,6 +272,7 @@ const kill: Program = ([signal, ...pids], { simulator, node }) => {
 };
 
 export const simulatedPrograms: Readonly<Record<string, Program>> = {
+  grep,
   ls,
   mv,
   pgrep,
