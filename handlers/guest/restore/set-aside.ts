@@ -22,7 +22,8 @@ export async function withOldDisksKept(
   const stays = `${guestLabel(guest)} stays as it was restored.`;
   const steps = plan.steps.flatMap((step) => {
     if (step.probe.kind !== 'guest-restored') return step;
-    return [{ ...withoutUndo(step), stays, byHand: undefined }, withoutUndo(releaseNumberStep(aside))];
+    const keep: PlannedStep = { ...withoutUndo(releaseNumberStep(aside)), secures: true };
+    return [{ ...withoutUndo(step), stays, byHand: undefined }, keep];
   });
   const kept = { label: `Kept on ${aside.node}`, value: 'the old disks', stands: 'in-summary' } as const;
   return { ...plan, steps, observations: [...(plan.observations ?? []), kept] };
