@@ -1,0 +1,50 @@
+import { expect, test } from 'vitest';
+import { withOldDisksKept } from '../../../../handlers/guest/restore/set-aside.ts';
+import { startStep } from '../../../../src/core/operations/guest/power.ts';
+import { restoreStep } from '../../../../src/core/operations/guest/restore.ts';
+import { parseArchivedConfig } from '../../../../src/core/pve/archived-guest.ts';
+import {
+  answering,
+  around,
+  contextOf,
+  type Given,
+  inContext,
+  off,
+  scenarioWith,
+} from '../../../support/commands/scenario.ts';
+import { keeping, OLD_DISK, setAside } from '../../../support/commands/set-aside.ts';
+
+const GUEST = { node: 'ovh1', type: 'lxc', vmid: 103, name: 'robotoff' } as const;
+const PLAN = { intent: { node: 'ovh1', backup: 'b' }, steps: [restoreStep(GUEST, 'b', {}), startStep(GUEST)] };
+const ARCHIVED =
+  'rootfs: tank:subvol-103-disk-0,size=8G\nmp0: /srv,mp=/srv\nnet0: name=eth0,hwaddr=BC:24:11:00:00:01\n';
+
+const recorded = (more = {}) => around({ kept: keeping([setAside({ isNumberHeld: true, ...more })]) });
+const lostWithOvh2 = inContext(() => ({ lostWithNode: async () => ({ node: 'ovh2', aliveAt: 1000.5 }) as never }));
+
+function planWith(...given: Given[]) {
+  const context = contextOf(
+    scenarioWith(answering({ backupGuest: async () => parseArchivedConfig(ARCHIVED) }), ...given),
+  );
+  return withOldDisksKept(PLAN as never, GUEST as never, context);
+}
+
+test.each<[string, ...Given[]]>([
+  ['nothing is known of its number'],
+  ['another number is reserved', recorded({ vmid: 104 })],
+  ['its last restore has ended', recorded({ isNumberHeld: false })],
+  ['the node that it was lost with is back', lostWithOvh2],
+])('a guest is restored like any destroyed one if %s', async (_, ...given) => {
+  expect(await planWith(...given)).toBe(PLAN);
+});
+
+// biome-ignore format: this is a table
+test.each<[string, object, ...Given[]]>([
+  ['a recovery has set its config aside', { digest: 'a'.repeat(40), volumes: [OLD_DISK] }, recorded()],
+  ['root has, while its node is off', { digest: 'by-hand-1000', volumes: ['tank:subvol-103-disk-0'], mac: 'BC:24:11:00:00:01', until: 1000 }, lostWithOvh2, off('ovh2')],
+])('if %s, its old disks are recorded, and no undo destroys the restored guest', async (_, record, ...given) => {
+  const { observations, steps } = await planWith(...given);
+  expect(steps.map(({ name, undo, byHand }) => [name, undo, byHand])).toEqual(['restore', 'keep', 'start'].map((name) => [name, undefined, undefined]));
+  expect(steps[1]).toMatchObject({ secures: true, call: { value: { node: 'ovh2', isNumberHeld: false, ...record } } });
+  expect(observations).toMatchObject([{ label: 'Kept on ovh2' }]);
+});

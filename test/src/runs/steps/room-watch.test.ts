@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest';
+import { copyPlan, overwritePlan, recoveryPlan, runOnSite, type SiteStory } from '../scripted-site.ts';
+
+/** The storage is half full, and each restore writes for ten minutes. */
+
+type Requests = Parameters<typeof runOnSite>[0];
+const writing = (vmid: number, writes: number, more = {}) => ({ vmid, writes, seconds: 600, ...more });
+const stops = (log: string) => (log.match(/stop\d/g) ?? []).join(' ');
+
+// biome-ignore format: this is a table
+test.each<[string, Requests, SiteStory, string, number]>([
+  ['a restore that stays below 95 % goes on', [[copyPlan(writing(1, 44))]], {}, '', 94],
+  ['one that reaches it is stopped', [[copyPlan(writing(1, 60))]], {}, 'stop1', 95.5],
+  ['an overwrite goes on beyond it', [[overwritePlan(writing(1, 48))]], {}, '', 98],
+  ['and is stopped at 99 %', [[overwritePlan(writing(1, 60))]], {}, 'stop1', 99.5],
+  ['but not by figures from before its old disks were deleted', [[overwritePlan(writing(1, 0))]], { fill: 99.5, at: { 12: { fill: 60 } } }, '', 99.5],
+  ['a restore to another storage is left alone', [[copyPlan(writing(1, 10, { storage: 'other' }))]], { fill: 97 }, '', 97],
+  ['of two requests, the larger restore is stopped and the other goes on', [[copyPlan(writing(1, 30))], [copyPlan(writing(2, 40))]], {}, 'stop2', 95.6],
+  ['one that was warned of goes before a larger one', [[copyPlan(writing(1, 30, { mayNotFit: true }))], [copyPlan(writing(2, 40))]], {}, 'stop1', 95.6],
+  ['a storage of the same name on another node has its own turn', [[copyPlan(writing(1, 30))], [copyPlan(writing(2, 40, { node: 'ovh3' }))]], { at: { 30: { fill: 92 } } }, 'stop1 stop2', 96.2],
+  ['the next is stopped if there is still no room', [[copyPlan(writing(1, 1))], [copyPlan(writing(2, 2))]], { at: { 30: { fill: 96 } } }, 'stop2 stop1', 96.2],
+  ['a recovery goes on with its other guests', [[recoveryPlan(writing(1, 40)), recoveryPlan(writing(2, 30))]], {}, 'stop1', 95.6],
+  ['a stop that does not arrive is sent again', [[copyPlan(writing(1, 60))]], { cannotSend: ['stop1'], at: { 460: { cannotSend: [] } } }, 'stop1', 96.5],
+])('%s', async (_, requests, story, stopped, mostPercent) => {
+  const { fullest, log, note } = await runOnSite(requests, story);
+  expect(stops(log)).toBe(stopped);
+  expect(fullest).toBeLessThanOrEqual(mostPercent);
+  expect(note).toMatch(stopped ? /Bascule stopped the restore, since tank of ovh1 was 9[59].?% full/ : /^$/);
+});
