@@ -2,14 +2,15 @@ import { storageOfRestoredDisk } from '../../core/backups/restore-room.ts';
 import { BACKUP_TEST } from '../../core/backups/restore-tests/verdict.ts';
 import { asText } from '../../core/basics/json.ts';
 import { hasElapsed } from '../../core/clock.ts';
-import type { ClusterReader, Storage } from '../../core/cluster/cluster.ts';
+import type { ClusterReader, ClusterWriter, Storage } from '../../core/cluster/cluster.ts';
 import { Failed, unlessFailed } from '../../core/failure.ts';
 import { stopRestoreStep } from '../../core/operations/guest/recovery-calls.ts';
 import { isApiCall, type PlannedStep } from '../../core/plans/plan.ts';
+import type { RequestRecord } from '../../core/plans/request.ts';
 import type { Store } from '../../core/store/store.ts';
 import { formatPercent } from '../../core/text/format.ts';
 import { fillLimitOf, mustStopForRoom, type WritingRestore } from '../guards/full-storage.ts';
-import type { RunContext } from './journal.ts';
+import type { RunnerParts } from '../runner-hooks.ts';
 
 const PAUSE_MS = 5000;
 /** Proxmox reports its storages every 10 s, and ZFS frees a deleted disk in the background. */
@@ -17,7 +18,12 @@ const FIGURES_FOLLOW_MS = 20_000;
 /** Below this, nobody needs to know whose disks go to a storage. */
 const WORTH_A_LOOK = 0.9;
 
-type Run = Pick<RunContext, 'parts' | 'request' | 'writer' | 'signal'>;
+interface Run {
+  readonly parts: RunnerParts;
+  readonly request: RequestRecord;
+  readonly writer: ClusterWriter;
+  readonly signal: AbortSignal;
+}
 
 /** A restore whose task is being followed. */
 interface OpenRestore {
