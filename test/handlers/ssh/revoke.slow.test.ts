@@ -144,8 +144,13 @@ describe('which access is revoked', () => {
     ['none in the whole cluster is refused', { typed: EVERYWHERE }, refused('not-found', 'on cluster off')],
     [
       'a key added by hand is only named',
-      { users: [account({ keys: [key('alice')] })] },
+      { users: [account({ ours: false, keys: [key('alice')] })] },
       refused('conflict', 'by hand'),
+    ],
+    [
+      'but an account of the bot is closed with it, although its grant is forgotten',
+      { users: [account({ keys: [key('alice')] })] },
+      { steps: ['lock stray off 103 alice-hub'], intent: { left: [] } },
     ],
     [
       'it is named beside a grant too',
