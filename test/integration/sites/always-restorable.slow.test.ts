@@ -41,7 +41,8 @@ function expectedEnd(source: Source, aim: Aim, { kind }: Guest, size: keyof type
   if (size === 'small' && aim === 'overwrite' && isUnread)
     return 'runs after Test backup first, Restore over the original';
   if (size === 'small') return 'runs';
-  if (aim === 'overwrite' && isUnread) return UNPROVEN;
+  // The way to the overwrite leads through a test, which is refused only where its copy surely does not fit.
+  if (aim === 'overwrite' && isUnread) return kind === 'qemu' ? WARNED : UNPROVEN;
   if (aim === 'overwrite') return 'runs';
   // A Backup Server does not tell how much the disk of a VM holds.
   return kind === 'qemu' && source !== 'NFS' ? WARNED : NO_ROOM;
@@ -109,7 +110,8 @@ async function follow(world: World, line: string) {
     if (isPlan) {
       const { command, plan } = await world.request();
       // Restores take no time here, so the bot could not stop one that does not fit.
-      if (plan.risks.some(({ code }) => code === 'may-not-fit') && !/overwrite/.test(line)) {
+      const makesCopy = plan.steps.some(({ probe }) => probe.kind === 'guest-restored');
+      if (makesCopy && plan.risks.some(({ code }) => code === 'may-not-fit')) {
         await alice.clicks(CANCEL_REQUEST, card);
         await world.becomes('withdrawn');
         return { pressed, refusal: WARNED, card };
