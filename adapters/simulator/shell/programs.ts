@@ -206,7 +206,8 @@ const pvesh: Program = async (args, context) => {
   const [verb = '', path = ''] = words;
   if (verb === 'set') return callApiAndWait(context, 'PUT', path, options);
   if (verb !== 'get') return callApiAndWait(context, 'POST', path, options);
-  const { data, error } = await callApi(context, 'GET', path, options);
+  const { 'output-format': _, ...params } = options;
+  const { data, error } = await callApi(context, 'GET', path, params);
   if (error !== undefined) return failed(error);
   if (typeof data === 'string') return { out: data };
   return { out: JSON.stringify(data) };

@@ -93,6 +93,10 @@ export interface ManualRestore extends ManualRecovery {
   readonly reattached?: readonly { readonly key: string; readonly line: string }[];
 }
 
+/** A pool may be back, and its guest running, by the time that somebody types the lines. */
+const isStoppedLine = ({ from, type, vmid }: ManualRecovery): string =>
+  `pvesh get /nodes/${from}/${type}/${vmid}/status/current --output-format json | grep -q '"status":"stopped"'`;
+
 /**
  * These lines do what `recover` does. Nothing changes before the backup was seen to be readable. The old config is set aside
  * under a name that no earlier outage has used, so its node does not start the guest again, and the restore needs no force.
@@ -107,7 +111,7 @@ export function linesToRestore(restore: ManualRestore): readonly string[] {
       ? quoteForShell(backup.volid)
       : `$(pvesm list ${backup.storage} --vmid ${vmid} | grep -o '^[^ ]*:backup/[^ ]*' | tail -n 1)`;
   return [
-    ...(restore.isNodeUp ? [] : [notAMemberLine(from)]),
+    restore.isNodeUp ? isStoppedLine(restore) : notAMemberLine(from),
     `FILE=${file}`,
     'pvesm extractconfig "$FILE" >/dev/null',
     ...(restore.isManaged ? [`${setInHa} disabled`, 'sleep 30', `${setInHa} ignored`] : []),

@@ -55,7 +55,11 @@ export function newerKeptDangers(
   const until = formatDayNear(toMs(newer.until), clock.now(), zone);
   const says = `${newer.node} keeps disks of it from an earlier outage, with its data until ${until}. They are newer than this backup.`;
   const options = { vmid: String(guest.vmid), target: newer.node, ...(needsSighting && { seen: '' }) };
-  const offer = { label: `Kept disks of ${guest.vmid}`, command: `${GUEST_NOUN[guest.type]} recover`, options };
+  const offer = {
+    label: `Kept disks of ${guest.vmid}${needsSighting ? '…' : ''}`,
+    command: `${GUEST_NOUN[guest.type]} recover`,
+    options,
+  };
   return [{ code: 'newer-copy', says, offers: [offer] }];
 }
 

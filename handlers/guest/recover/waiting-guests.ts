@@ -36,5 +36,11 @@ export function offersForWaitingGuests(done: readonly Plan<RecoverIntent>[]): re
   const { from, noDisksOn, seenAt } = server.intent;
   const node = server.intent.backup === undefined ? (noDisksOn ?? from) : from;
   const options = { vmid: node, ...(seenAt !== undefined && { seen: '' }) };
-  return [{ label: `Recover the guests that waited for ${server.target.id}`, command: 'recover', options }];
+  return [
+    {
+      label: `Recover the guests that waited for ${server.target.id}${seenAt === undefined ? '' : '…'}`,
+      command: 'recover',
+      options,
+    },
+  ];
 }

@@ -33,7 +33,14 @@ const namesOf = (fates: readonly Judged[]): string => briefList(fates.map(({ mem
 
 /** The lines of the card about the guests that no node has a copy of. */
 export function comebackLines(stuck: readonly Judged[]): readonly CardText[] {
-  const { approval = [], root = [], after = [], unknown = [] } = Object.groupBy(stuck, ({ comeback }) => comeback.way);
+  const {
+    approval: restorable = [],
+    root = [],
+    after = [],
+    unknown = [],
+  } = Object.groupBy(stuck, ({ comeback }) => comeback.way);
+  // `recover NODE` takes the guests that ran.
+  const approval = restorable.filter(({ member }) => member.detail.status !== 'stopped');
   const needRoot = [...root, ...after.filter(({ comeback }) => lastStepOf(comeback).way === 'root')];
   const hasCause = (cause: string) =>
     stuck.filter(({ comeback }) => comeback.way === 'none' && comeback.cause === cause);

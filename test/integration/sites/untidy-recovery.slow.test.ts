@@ -192,6 +192,7 @@ test('a node fails, and a second one after it has returned', LONG, async () => {
   const outcome = await loseNode(world, 'pve2');
   expect(count(outcome)).toEqual({ approval: 6, root: 5, none: 4 });
   await bringNodeBack(world, 'pve2', outcome);
+  await world.oscar.reads('Left to do', `vm-${VMIDS.privileged}-disk-0`);
   if (!IS_FULL_RUN) return;
   await bringNodeBack(world, 'pve1', await loseNode(world, 'pve1'));
 });

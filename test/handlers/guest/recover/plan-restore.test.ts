@@ -62,7 +62,7 @@ test.each<[string, Outage, RegExp]>([
   ['disable its replication first', { config: PRIVILEGED, arrange: (world) => world.jobs.push(job('117-0', 'ovh2', 'ovh4')) }, /117-0 --disable 1.*mv /],
   ['keep it off if it lacks a disk', { config: { ...PRIVILEGED, mp0: UNSAVED } }, /will lack mp0.*pct set 117 --onboot 0`?$/],
   ['attach its shared disk again', { config: { ...VM, usb0: 'host=1:2', scsi1: SHARED } }, /qm set 117 --scsi1 .*backup=0.* && qm start/],
-  ['ask for no missing node if only its pool is gone', { config: PRIVILEGED, pool: 'empty' }, /as root on ovh2: `?FILE=/],
+  ['stop at a guest that runs again, if only its pool is gone', { config: PRIVILEGED, pool: 'empty' }, /as root on ovh2: `?pvesh get \S+117\/status.*stopped"' && FILE=/],
   ['wait until something proves that the node is off', { config: PRIVILEGED, around: { outage: {} } }, /^Nothing proves(?!.*pct)/],
 ])('root’s lines %s', async (_, outage, expected) => {
   expect(await outcomeOf(outage)).toMatch(expected);

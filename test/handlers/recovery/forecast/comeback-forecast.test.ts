@@ -28,6 +28,7 @@ const withoutPools = (cluster: FakeWorld) => {
 // biome-ignore format: this is a table
 test.each<[string, (cluster: FakeWorld) => unknown, string, boolean, string]>([
   ['with a backup', () => undefined, 'restores it with one approval', true, 'brings 1 of those back'],
+  ['that is stopped', change({ status: 'stopped' }), 'only by name', true, 'must wait'],
   ['under HA without a replica', underHa, 'restores it with one approval', true, 'brings 1 of those back'],
   ['that is privileged', change({ unprivileged: false }), 'It needs root', true, 'Only root can restore these, with the lines on the page: 117 wiki'],
   ['with a disk in no backup', change({ volumes: [ROOT, { ...ROOT, key: 'mp0', volid: 'local-zfs:117-disk-1', notBackedUp: true }] }), 'would lack mp0', false, 'lack a disk: 117'],
