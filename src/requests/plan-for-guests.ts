@@ -1,5 +1,6 @@
 import { makeCheckedPlan } from '../core/changes/checked-plan.ts';
 import { makeJointPlan } from '../core/changes/joint-plan.ts';
+import type { Guest } from '../core/cluster/cluster.ts';
 import type { ChangeCommand, PlanContext } from '../core/commands/command.ts';
 import { commandForKind, findSelectedGuests } from '../core/commands/guest-selection.ts';
 import { fail } from '../core/failure.ts';
@@ -27,10 +28,19 @@ export async function planForGuests(
     if (!own || !('plan' in own)) throw new Error(`${command.name} has no twin for ${guest.type}`);
     return { command: own, values: { ...values, vmid: String(guest.vmid) }, guest };
   });
-  const nodes = [...new Set(members.map(({ guest }) => guest.node))];
-  if (command.action.endsWith('.recover') && values['seen'] && nodes.length > 1 && !context.previous) {
-    const why = `The guests are on ${nodes.join(' and ')}, and seen: is the proof for one node`;
-    fail('bad-input', { what: 'Nothing was done', why, next: 'make one request for each node' });
-  }
+  if (command.action.endsWith('.recover') && values['seen'] && !context.previous)
+    await assertOneNodeIsOff(members, context);
   return makeJointPlan(members, context, checks);
+}
+
+/** A node that is up needs no proof. HA may have moved a guest there, away from its disks. */
+async function assertOneNodeIsOff(
+  members: readonly { readonly guest: Guest }[],
+  { everything }: PlanContext,
+): Promise<void> {
+  const up = (await everything.nodes()).filter(({ online }) => online).map(({ name }) => name);
+  const nodes = [...new Set(members.map(({ guest }) => guest.node))].filter((node) => !up.includes(node));
+  if (nodes.length < 2) return;
+  const why = `The guests are on ${nodes.join(' and ')}, and seen: is the proof for one node`;
+  fail('bad-input', { what: 'Nothing was done', why, next: 'make one request for each node' });
 }

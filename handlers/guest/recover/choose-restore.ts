@@ -139,7 +139,7 @@ async function readPlacesWithoutDrives(guest: Guest, source: RestoreSource, wher
   const rankOfOwnNode = lostPool === 'empty' || isTiedToNode ? -1 : 1;
   const places = await readPossiblePlaces(guest, source, { ...context, everything });
   const withDrives = places.map(async (place) => {
-    const { removal, obstacle } = await planAroundOldDrive(guest, place, source, context);
+    const { removal, obstacle } = await planAroundOldDrive(guest, place, source, { ...context, everything });
     // Its own node lacks nothing but the storage that the restore does without.
     const [obstacles = 0, ...others] = place.drawbacks;
     const drawbacks = place.node === guest.node && lostPool ? [0, rankOfOwnNode, ...others] : [obstacles, 0, ...others];

@@ -108,7 +108,6 @@ export async function planFromKeptDisks(
       keptContentsStep(present, contentsByConfig(setup.volumes, aside.until)),
       { ...startStep({ ...guest, node: to }), whileOff },
     ],
-    reserves: [`vmid/${reader.name}/${vmid}`],
   };
 }
 

@@ -22,7 +22,9 @@ export async function planAroundOldDrive(
 ): Promise<OldDrive> {
   const own = archived.setup.volumes.find(({ volid }) => isCloudInitDrive(volid));
   if (!own) return {};
-  const storages = [...new Set([own.storage ?? [], ...disks.map(({ storage }) => storage.id)].flat())];
+  const wanted = [own.storage, ...disks.map(({ storage }) => storage.id)];
+  const active = (await context.everything.storages(node)).filter((storage) => storage.active);
+  const storages = active.map(({ id }) => id).filter((id) => wanted.includes(id));
   const listed = await unlessFailed(() => context.everything.disksOf({ ...guest, node }, storages));
   const volid = listed?.find(isCloudInitDrive);
   if (volid === undefined) return {};

@@ -27,7 +27,7 @@ interface SiteNeed {
 /** What some commands need of a site, besides rights and SSH access. Their plans refuse with the same words. */
 export const SITE_NEEDS = {
   secondNode: {
-    commands: /^((ct|vm) (migrate|recover)|replication (abort|add|enable|keep|renew|run))$/,
+    commands: /^((ct|vm) migrate|replication (abort|add|enable|keep|renew|run))$/,
     asks: 'nodeCount',
     isLacking: ({ nodeCount }) => nodeCount === 1,
     says: {

@@ -31,6 +31,7 @@ test.each(['failed', 'empty'])('a single host gets the guests of its %s pool bac
   if (state === 'failed') cluster.thinPools.setFault('pve', 'failed');
   else for (const { volid } of old) cluster.dropVolume(volid, 'pve');
   await world.oscar.says('recover pve');
+  await world.oscar.reads('restore 2 guests');
   await world.nina.clicks('Approve');
   expect(await endOfRun(world)).toBe('done');
   expect(runningOn(world, 'pve').sort()).toEqual([101, 102]);
