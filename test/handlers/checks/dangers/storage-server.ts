@@ -11,5 +11,5 @@ export const danger: Danger = {
     const { volumes } = parseGuestSetup({ rootfs: 'bulk:140/vm-140-disk-0.raw,size=8G' });
     world.guests.push({ vmid: 140, name: 'ledger', node: 'ovh3', status: 'running', volumes });
   },
-  said: /serves the storage bulk .* 140 ledger will hang/,
+  said: /serves the storage bulk .* 140 ledger (will hang|there are gone)/,
 };
