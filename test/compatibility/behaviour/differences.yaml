@@ -22,3 +22,13 @@
   what: '* asks less of the operator'
   reason: An operator was refused what a requester could ask for. It is typed, and an admin approves it, as for a requester.
   changelog: An operator may ask for a rollback
+
+- part: idle-calls
+  releases: 0.15.0
+  id:
+    - '*: API GET /storage'
+    - '*: API GET /nodes/{node}/network'
+    - '*: API GET /nodes/{node}/qemu/{vmid}/agent/network-get-interfaces'
+  what: ['asks much more*', 'new kind of call*']
+  reason: The address of a storage's server cannot be read once it is down, so it is looked for four times a day. No agent is asked around a freeze.
+  changelog: which guest or node serves a backup storage
