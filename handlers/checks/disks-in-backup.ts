@@ -37,8 +37,8 @@ function assertNoNodePaths({ archived, asRoot, change, present }: PlannedRestore
 }
 
 /**
- * Proxmox allocates a container's new disks beside its old ones. If that fails, it deletes the configuration and leaves
- * the old disks behind (pve-container 6.1, source).
+ * Proxmox allocates a container's new disks beside its old ones. If that fails, the restore is lost. Before
+ * pve-container 6.1.24, it then even deletes the configuration and leaves the old disks behind (source).
  */
 async function assertDisksCanBeMade(
   { archived, change: { given, kind, node, type } }: PlannedRestore,

@@ -4,6 +4,7 @@ import { identityAfterRestore, setIdentity } from '../cluster/identity.ts';
 import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import { thinPoolAdvice } from '../cluster/thin-pools.ts';
+import { runsPve93 } from '../cluster/versions.ts';
 import {
   type ApiRoute,
   badParameters,
@@ -125,9 +126,9 @@ async function restoreFromArchive(
     try {
       return allocateContainerVolume(call, guest.vmid, disk);
     } catch (error) {
-      // The old disks stay on the storage, but the configuration is deleted (pve-container 6.1, source).
       for (const { volid, node } of allocated) world.dropVolume(volid, node);
-      guest.config = {};
+      // Before pve-container 6.1.24, the old disks stay on the storage, but the configuration is deleted (source).
+      if (!runsPve93(call.node)) guest.config = {};
       throw error;
     }
   };

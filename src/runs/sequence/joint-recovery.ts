@@ -117,7 +117,7 @@ export function nextToRestore(waiting: readonly MemberPlan[], running: readonly 
   });
 }
 
-/** A start usually takes seconds, but one that waits for a missing drive takes five minutes (qemu-server 9.2.6). */
+/** A start usually takes seconds, but before pve-storage 9.1.14, one that waits for a missing zvol takes five minutes. */
 const SLOW_START_MS = 30_000;
 
 /** Waits until a guest's turn has ended, or until only its start is left and has taken long. */

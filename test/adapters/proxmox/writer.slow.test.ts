@@ -17,7 +17,7 @@ import { create, created, ofCreate, openWriter, params, run } from './writer-on-
 
 const postLxc = { method: 'POST', path: '/nodes/ovh1/lxc' } as const;
 
-describe.each(['8.4', DEFAULT_PVE] as const)('changes on a cluster of %s', (pve) => {
+describe.each(['8.4', '9.2', DEFAULT_PVE] as const)('changes on a cluster of %s', (pve) => {
   test('create a container, follow the task and read its log', async () => {
     const { cluster, probe } = await openWriter(pve);
     const lines: string[] = [];

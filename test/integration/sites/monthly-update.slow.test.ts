@@ -20,6 +20,7 @@ import { listen } from '../../support/platforms/loopback.ts';
 
 interface Site {
   readonly spec: WorldSpec;
+  readonly pve?: '8.4' | '9.2';
   /** A file of test/fixtures/cases/apt-logs. */
   readonly log: string;
   /** The nodes boot from the partitions of proxmox-boot-tool, as those with a ZFS root do. */
@@ -53,7 +54,7 @@ class UpdateWorld extends StoryWorld {
     const clock = new ManualClock(BEGINNING);
     const ssh = { programSha256: nodeProgramSha256() };
     const spec = { ...structuredClone(site.spec), backupJobs: [] };
-    const simulator = await startSimulator({ world: spec, clock, speed: 1, taskMs: 8000, ssh });
+    const simulator = await startSimulator({ pve: site.pve, world: spec, clock, speed: 1, taskMs: 8000, ssh });
     const pager = await listen(({ body }) => {
       world.pages.push(String(body));
       return { status: 200, json: {} };
@@ -141,9 +142,11 @@ class UpdateWorld extends StoryWorld {
   }
 }
 
-test.each([
+test.each<[string, Site]>([
   ['one host on LVM-thin', ONE_HOST],
   ['two nodes with a ZFS root', TWO_NODES],
+  ['two nodes of Proxmox VE 8.4', { ...TWO_NODES, pve: '8.4', spec: SITE_WORLDS['two-nodes']('8.4') }],
+  ['two nodes of Proxmox VE 9.2', { ...TWO_NODES, pve: '9.2' }],
   ['three nodes with HA', WITH_HA],
   ['three nodes on a Ceph that needs eight minutes to catch up', WITH_CEPH],
 ])(
@@ -169,7 +172,8 @@ test.each([
     );
     expect(updates.flatMap(({ votes }) => votes).filter(({ kind }) => kind === 'approve')).toHaveLength(1);
     expect([world.rebooted.toSorted(), [...world.judged].toSorted()]).toEqual([nodes, nodes]);
-    for (const node of nodes) expect(world.packages(node).runningKernel).toBe('6.17.9-1-pve');
+    const kernel = site.pve === '8.4' ? '6.8.12-16-pve' : '6.17.9-1-pve';
+    for (const node of nodes) expect(world.packages(node).runningKernel).toBe(kernel);
     expect([world.calls(), world.pages]).toEqual([[], []]);
     expect(world.places()).toEqual(before);
   },

@@ -39,3 +39,6 @@ export const everyNth = <T>(n: number, cases: readonly T[]): readonly T[] =>
 
 /** Long stories run on these versions of Proxmox VE. A test of what differs between the two names both itself. */
 export const PVE_VERSIONS: readonly SimulatedPveVersion[] = IS_FULL_RUN ? ['8.4', DEFAULT_PVE] : [DEFAULT_PVE];
+
+/** For tests that tell guests apart. Before 9.3, a guest is known only by its MAC address or name. */
+export const PVE_WITH_AND_WITHOUT_UIDS = ['9.2', DEFAULT_PVE] as const;

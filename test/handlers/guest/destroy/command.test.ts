@@ -10,6 +10,7 @@ import { guest, scenarioWith } from '../../../support/commands/scenario.ts';
 import type { World } from '../../../support/fakes/bot-world.ts';
 import { withRounds } from '../../../support/fakes/replication-rounds.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { PVE_WITH_AND_WITHOUT_UIDS } from '../../../support/setup/extent.ts';
 
 const calls = ({ steps }: Plan) => steps.map(({ call }) => (isApiCall(call) ? `${call.method} ${call.path}` : ''));
 const destroying = (world = fourNodes(), more = {}) => planOf('ct destroy', { vmid: '110', ...more }, world);
@@ -98,8 +99,8 @@ describe('destroying a replicated container', () => {
   const copies = () =>
     world.simulator.world.volumes.filter(({ vmid, content }) => vmid === 115 && content !== 'backup');
 
-  async function destroy() {
-    world = await openTestWorld();
+  async function destroy(options?: Parameters<typeof openTestWorld>[0]) {
+    world = await openTestWorld(options);
     const { state } = world.simulator.world;
     const { node: source } = Object.assign(state.guests.get(115)!, { running: false });
     const target = source === 'ovh3' ? 'ovh4' : 'ovh3';
@@ -119,17 +120,20 @@ describe('destroying a replicated container', () => {
     expect(world.simulator.world.state.jobs.has('115-0')).toBe(false);
   });
 
-  test('spares another guest that got its number while the replica was deleted', async () => {
-    await destroy();
-    const job = world.simulator.world.state.jobs.get('115-0')!;
-    await world.slack.waitFor(async () => job.removeJob, 'the replica to be deleted');
-    const net0 = 'name=eth0,bridge=vmbr0,hwaddr=BC:24:11:99:99:99,type=veth';
-    Object.assign(world.guest(115)!.config, { hostname: 'payroll', net0 });
-    const { note } = await withRounds(world.simulator, world.becomes('failed', 'ct destroy'));
-    expect(note).toMatch(/not done, another guest now has this number: CT 115 on \w+ payroll/);
-    expect(world.guest(115)).toMatchObject({ config: { hostname: 'payroll' } });
-    expect(world.writes().filter((call) => /DELETE .*lxc|POST .*replication/.test(call))).toEqual([]);
-  });
+  test.each(PVE_WITH_AND_WITHOUT_UIDS)(
+    'spares another guest that got its number while the replica was deleted (PVE %s)',
+    async (pve) => {
+      await destroy({ pve });
+      const job = world.simulator.world.state.jobs.get('115-0')!;
+      await world.slack.waitFor(async () => job.removeJob, 'the replica to be deleted');
+      const net0 = 'name=eth0,bridge=vmbr0,hwaddr=BC:24:11:99:99:99,type=veth';
+      Object.assign(world.guest(115)!.config, { hostname: 'payroll', net0 });
+      const { note } = await withRounds(world.simulator, world.becomes('failed', 'ct destroy'));
+      expect(note).toMatch(/not done, another guest now has this number: CT 115 on \w+ payroll/);
+      expect(world.guest(115)).toMatchObject({ config: { hostname: 'payroll' } });
+      expect(world.writes().filter((call) => /DELETE .*lxc|POST .*replication/.test(call))).toEqual([]);
+    },
+  );
 });
 
 // biome-ignore format: this is a table

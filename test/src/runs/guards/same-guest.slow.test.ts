@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { setIdentity } from '../../../../adapters/simulator/cluster/identity.ts';
 import type { World } from '../../../support/fakes/bot-world.ts';
+import { PVE_WITH_AND_WITHOUT_UIDS } from '../../../support/setup/extent.ts';
 import { openRuns } from '../requests-by-id.ts';
 
 test('the card of a failed move says why, and that the container was restarted', async () => {
@@ -72,8 +74,8 @@ describe('in the middle of a drain', () => {
   });
 });
 
-test('a container without a network card that was destroyed and made again is not stopped', async () => {
-  const { world, approves, asks, ends } = await openRuns();
+test('a container without a network card or a uid that was destroyed and made again is not stopped', async () => {
+  const { world, approves, asks, ends } = await openRuns({ pve: '9.2' });
   delete world.guest(120)!.config['net0'];
   const id = await asks('ct stop 120');
   world.simulator.tasks.start({ node: 'ovh4', type: 'vzdestroy', id: '120' }, async () => undefined);
@@ -81,13 +83,26 @@ test('a container without a network card that was destroyed and made again is no
   expect(world.guest(120)!.running).toBe(true);
 });
 
-test('a VM without a network card is known by its serial number', async () => {
+test('a container without a network card that was made again is known by its uid', async () => {
   const { world, approves, asks, until } = await openRuns();
-  const { config } = world.guest(200)!;
-  delete config['net0'];
-  config['smbios1'] = 'uuid=11111111-1111-1111-1111-111111111111';
-  const id = await asks('vm stop 200');
-  config['smbios1'] = 'uuid=22222222-2222-2222-2222-222222222222';
-  await until(await approves(id), 'to be asked anew', ({ state }) => state === 'superseded');
-  expect(world.guest(200)!.running).toBe(true);
+  delete world.guest(120)!.config['net0'];
+  const id = await asks('ct stop 120');
+  setIdentity(world.simulator.world, world.guest(120)!);
+  const hasEnded = ({ state }: { state: string }) => !['waiting', 'approved', 'running'].includes(state);
+  await until(await approves(id), 'to end or be asked anew', hasEnded);
+  expect(world.guest(120)!.running).toBe(true);
 });
+
+test.each(PVE_WITH_AND_WITHOUT_UIDS)(
+  'a VM without a network card is known by its serial number (PVE %s)',
+  async (pve) => {
+    const { world, approves, asks, until } = await openRuns({ pve });
+    const { config } = world.guest(200)!;
+    delete config['net0'];
+    config['smbios1'] = 'uuid=11111111-1111-1111-1111-111111111111';
+    const id = await asks('vm stop 200');
+    config['smbios1'] = 'uuid=22222222-2222-2222-2222-222222222222';
+    await until(await approves(id), 'to be asked anew', ({ state }) => state === 'superseded');
+    expect(world.guest(200)!.running).toBe(true);
+  },
+);

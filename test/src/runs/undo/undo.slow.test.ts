@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Simulator } from '../../../../adapters/simulator/index.ts';
+import { PVE_WITH_AND_WITHOUT_UIDS } from '../../../support/setup/extent.ts';
 import { CREATE, creating, DESTROY, openCreation, REPLICATE, START, STOP, UNPROTECT } from '../creation.ts';
 
 describe('a step fails: what was done is taken back in reverse', () => {
@@ -109,26 +110,29 @@ describe('what cannot be taken back is named with the commands that clear it', (
 });
 
 describe('what is not ours is never touched', () => {
-  test('somebody destroyed our container and made another under the same number', async () => {
-    const { world, approveCreate, holdAt, over, underWay } = await openCreation();
-    world.simulator.onTask({ type: 'vzstart' }, { delayMs: 10, stage: 'starting', fail: 'no' });
-    holdAt(START);
-    await approveCreate();
-    await underWay(1);
-    const theirs = structuredClone(world.guest(120)!);
-    world.simulator.world.state.guests.set(100, {
-      ...theirs,
-      vmid: 100,
-      node: 'ovh1',
-      running: false,
-      config: { ...theirs.config, hostname: 'theirs' },
-    });
-    world.tasks.release();
-    expect(await over()).toMatchObject({ state: 'failed' });
-    await world.oscar.reads('FAILED, partly done', 'Still there:', 'another guest now has this number');
-    expect(world.guest(100)).toMatchObject({ config: { hostname: 'theirs' } });
-    expect(world.writes()).toEqual([CREATE, START]);
-  });
+  test.each(PVE_WITH_AND_WITHOUT_UIDS)(
+    'somebody destroyed our container and made another under the same number (PVE %s)',
+    async (pve) => {
+      const { world, approveCreate, holdAt, over, underWay } = await openCreation({ pve });
+      world.simulator.onTask({ type: 'vzstart' }, { delayMs: 10, stage: 'starting', fail: 'no' });
+      holdAt(START);
+      await approveCreate();
+      await underWay(1);
+      const theirs = structuredClone(world.guest(120)!);
+      world.simulator.world.state.guests.set(100, {
+        ...theirs,
+        vmid: 100,
+        node: 'ovh1',
+        running: false,
+        config: { ...theirs.config, hostname: 'theirs' },
+      });
+      world.tasks.release();
+      expect(await over()).toMatchObject({ state: 'failed' });
+      await world.oscar.reads('FAILED, partly done', 'Still there:', 'another guest now has this number');
+      expect(world.guest(100)).toMatchObject({ config: { hostname: 'theirs' } });
+      expect(world.writes()).toEqual([CREATE, START]);
+    },
+  );
 
   test('the number was taken just before the create: the other one stays as it is', async () => {
     const { world, over } = await openCreation();
