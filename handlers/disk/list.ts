@@ -1,6 +1,10 @@
+import type { CardText } from '../../src/core/chat/card.ts';
 import type { BackupJob, GuestDetail, ReplicationJob, Storage, Volume } from '../../src/core/cluster/cluster.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { describeOldDisks } from '../../src/core/old-disks/describe.ts';
+import { mayOfferDeletion } from '../../src/core/old-disks/judge.ts';
+import { judgeKeptDisksOf } from '../../src/core/old-disks/read.ts';
 import { type DiskReplication, judgeDiskReplication } from '../../src/core/pve/copied-disks.ts';
 import { readDiskSize } from '../../src/core/pve/disk-size.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
@@ -32,7 +36,8 @@ interface Surroundings {
   readonly storages: readonly Storage[] | undefined;
 }
 
-async function listDisks(wanted: string, { may, reader }: ReadContext): Promise<CardWithOffers> {
+async function listDisks(wanted: string, context: ReadContext): Promise<CardWithOffers> {
+  const { may, reader } = context;
   const found = await reader.findGuest(wanted);
   const [guest, backupJobs, replicationJobs, storages] = await Promise.all([
     reader.guestDetail(found),
@@ -68,11 +73,16 @@ async function listDisks(wanted: string, { may, reader }: ReadContext): Promise<
   const unused = disks.filter(isUnusedDisk);
   let counts = countOf(disks.length - unused.length, 'disk');
   if (unused.length > 0) counts += `, ${unused.length} unused`;
-  const lines = unused.flatMap(({ key, volid }) => {
+  const kept = unused.length > 0 ? await judgeKeptDisksOf(guest.vmid, context) : [];
+  const lines = unused.flatMap(({ key, volid }): CardText[] => {
+    const record = kept.find(({ unusedKeys }) => Object.values(unusedKeys).includes(key));
+    const old = record?.disks.filter((disk) => record.unusedKeys[disk.volid] === key) ?? [];
     // The key of an unused disk may later belong to another one, so the commands name the volume.
     const options = { vmid: guest.vmid, volume: volid };
+    const isOffered = mayOfferDeletion(record?.disks ?? []);
     return [
-      cardText`To delete ${key}: ${commandText('disk remove', options)}`,
+      ...(record ? [`${key} is kept since the guest’s recovery. ${describeOldDisks(old, context)}`] : []),
+      ...(isOffered ? [cardText`To delete ${key}: ${commandText('disk remove', options)}`] : []),
       cardText`To use it again: ${commandText('disk attach', options)}`,
     ];
   });

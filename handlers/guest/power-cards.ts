@@ -22,6 +22,15 @@ const BOOT_LINES = {
 
 /** Proxmox also calls a VM running whose kernel has panicked at boot. */
 export function powerResultCard(title: string, plan: Plan, run: RunRecord): CardWithOffers {
+  const card = bootCard(title, plan, run);
+  // The check lacking-guest has found that a recovery switched its start at boot off.
+  if (!plan.risks.some(({ code }) => code === 'not-in-backup')) return card;
+  const offer = { label: 'Start at boot', command: 'set', options: { vmid: plan.target.id, onboot: 'yes' } };
+  const next = cardText`Since its recovery it does not start at boot. To change that: ${commandText(offer.command, offer.options)}`;
+  return { ...card, lines: [...(card.lines ?? []), next], offers: [offer] };
+}
+
+function bootCard(title: string, plan: Plan, run: RunRecord): CardWithOffers {
   if (awaitedBoots(plan, run.steps).length > 0) return { title: `${title}; waiting for its guest agent`, tone: 'busy' };
   const { boot, wasAgentSkipped } = powerResultOf(run.steps.at(-1));
   const card = resultCard(title, run, boot && BOOT_LINES[wasAgentSkipped ? 'skipped' : boot]);

@@ -13,6 +13,7 @@ import { readStoredNews } from '../core/alerts/stored-news.ts';
 import { DAY, toMs, toSeconds } from '../core/basics/time-units.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import { fail } from '../core/failure.ts';
+import { storedRecords } from '../core/store/kept-records.ts';
 import { LostLead, type StoredOffer } from '../core/store/store.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
 import { runGivingWay } from '../core/waiting/give-way.ts';
@@ -383,7 +384,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
 
   silences(cluster: string) {
     const { clock, store } = this.#parts;
-    return readActiveSilences({ entries: (shelf) => store.keptRecords(shelf) }, cluster, clock.now());
+    return readActiveSilences(storedRecords(store), cluster, clock.now());
   }
 
   exceptions(cluster: string) {

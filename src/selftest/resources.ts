@@ -5,7 +5,7 @@ import type { JumpKey, NodeReader } from '../core/node-program/nodes.ts';
 import { fillPlaceholders, RUN_MARKER } from '../core/plans/plan.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import { hasMarker } from '../core/pve/guest-config.ts';
-import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../core/store/kept-records.ts';
+import { GRANT_RECORDS, type Grant, grantSchema, readRecords, storedRecords } from '../core/store/kept-records.ts';
 import { openClusterReader, type SelftestParts } from './parts.ts';
 import type { SelftestProgress, SelftestStepName } from './progress.ts';
 
@@ -78,8 +78,7 @@ export class SelftestResources {
   }
 
   async grant(): Promise<Grant | undefined> {
-    const entries = (shelf: string) => this.#parts.store.keptRecords(shelf);
-    const grants = await readRecords({ entries }, GRANT_RECORDS, grantSchema);
+    const grants = await readRecords(storedRecords(this.#parts.store), GRANT_RECORDS, grantSchema);
     return grants.find(({ id }) => id === this.#progress.runs.grant);
   }
 

@@ -95,7 +95,9 @@ const guestTool =
     const { words, options } = parseArguments(args);
     const [verb, id = '', archive = ''] = words;
     const guestPath = `/nodes/${context.node}/${type}/${id}`;
-    if (verb === 'start' || verb === 'stop') return callApiAndWait(context, 'POST', `${guestPath}/status/${verb}`);
+    if (verb === 'start' || verb === 'stop' || verb === 'shutdown')
+      return callApiAndWait(context, 'POST', `${guestPath}/status/${verb}`);
+    if (verb === 'migrate') return callApiAndWait(context, 'POST', `${guestPath}/migrate`, { target: words[2] ?? '' });
     if (verb === 'set') return callApiAndWait(context, 'PUT', `${guestPath}/config`, options);
     if (verb === 'set') return callApiAndWait(context, 'PUT', `${guestPath}/config`, options);
     if (verb === 'snapshot')
@@ -118,7 +120,10 @@ const guestTool =
 const CONFIG_PATH = /^\/etc\/pve\/nodes\/([^/]+)\/(lxc|qemu-server)\/(?:(\d+)\.conf)?$/;
 
 /** Moves a configuration within /etc/pve, which is the same on every node. A star stands for any node. */
-const mv: Program = ([from = '', to = ''], { simulator: { world }, node }) => {
+const mv: Program = ([from = '', to = ''], context) => {
+  if (from.startsWith(`${to}.kept-`)) return putConfigBack(from, context);
+  const { world } = context.simulator;
+  const { node } = context;
   const [, source = '', folder, vmid] = CONFIG_PATH.exec(from) ?? [];
   const [, target = ''] = CONFIG_PATH.exec(to) ?? [];
   const guest = world.guest(Number(vmid));
@@ -151,6 +156,20 @@ function configFilesMatching(pattern: string, { simulator: { world }, node }: Pr
       path: `/etc/pve/${guestConfigPath(guest.node, guest.kind, guest.vmid)}${suffix}`,
     }))
     .filter(({ path }) => wanted.test(path));
+}
+
+/** Gives a kept config its name back. */
+function putConfigBack(path: string, context: ProgramContext): ProgramOutput {
+  const { guests, keptConfigs } = context.simulator.world.state;
+  const [file] = configFilesMatching(path, context);
+  if (!file) return failed(`mv: cannot stat '${path}': No such file or directory`, 1);
+  if (guests.has(file.guest.vmid)) return failed(`mv: cannot move '${path}': File exists`, 1);
+  keptConfigs.splice(
+    keptConfigs.findIndex(({ guest }) => guest === file.guest),
+    1,
+  );
+  guests.set(file.guest.vmid, file.guest);
+  return {};
 }
 
 /** Searches configs. It takes one group of the options -F, -q, -s, -w and -x. */

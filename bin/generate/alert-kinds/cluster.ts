@@ -161,7 +161,14 @@ export const GUESTS = {
     [
       'A node is back, and has the old disks of guests that were restored meanwhile. This mentions nobody.',
       'warning',
-      'Those disks are deleted.',
+      'Those disks are deleted, and HA manages the guests again.',
+    ],
+  ],
+  'guest-kept-off': [
+    [
+      'A guest was recovered without something that no backup held, such as a disk. This mentions nobody.',
+      'warning',
+      'It goes back to its own disks, or somebody starts or destroys it.',
     ],
   ],
   'guest-beside-copy': [

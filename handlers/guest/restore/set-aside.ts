@@ -1,5 +1,9 @@
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
+import { unlessFailed } from '../../../src/core/failure.ts';
+import { contentsByConfig, keptContentsStep } from '../../../src/core/old-disks/contents.ts';
+import { describeOldDisks } from '../../../src/core/old-disks/describe.ts';
+import { judgeGuestlessDisks } from '../../../src/core/old-disks/guestless.ts';
 import { releaseNumberStep } from '../../../src/core/operations/guest/set-aside.ts';
 import type { PlannedStep } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
@@ -18,15 +22,36 @@ export async function withOldDisksKept(
   context: PlanContext,
 ): Promise<PlanBody<InPlaceIntent>> {
   const aside = await findSetAside(guest, plan.intent, context);
-  if (!aside) return plan;
+  if (!aside) return withSurvivingDisksNamed(plan, guest, context);
+  const contents = aside.isNumberHeld ? [] : [keptContentsStep(aside, await readContents(plan.intent, context))];
   const stays = `${guestLabel(guest)} stays as it was restored.`;
   const steps = plan.steps.flatMap((step) => {
     if (step.probe.kind !== 'guest-restored') return step;
     const keep: PlannedStep = { ...withoutUndo(releaseNumberStep(aside)), secures: true };
-    return [{ ...withoutUndo(step), stays, byHand: undefined }, keep];
+    return [
+      { ...withoutUndo(step), stays, byHand: undefined },
+      ...contents.map((one) => ({ ...one, secures: true as const })),
+      keep,
+    ];
   });
   const kept = { label: `Kept on ${aside.node}`, value: 'the old disks', stands: 'in-summary' } as const;
   return { ...plan, steps, observations: [...(plan.observations ?? []), kept] };
+}
+
+async function readContents({ at, backup, node }: InPlaceIntent, { everything }: PlanContext) {
+  return contentsByConfig((await everything.backupGuest(node, backup)).setup.volumes, at);
+}
+
+/** A new installation loses the configs, while the disks on another pool survive. */
+async function withSurvivingDisksNamed(plan: PlanBody<InPlaceIntent>, { vmid }: Guest, context: PlanContext) {
+  const { everything } = context;
+  const place = { vmid, node: plan.intent.node };
+  const listed = (await unlessFailed(() => everything.disksOf(place))) ?? [];
+  const volids = listed.filter((volid) => !isCdOrCloudInit(volid));
+  if (volids.length === 0) return plan;
+  const disks = describeOldDisks(await judgeGuestlessDisks(place, volids, undefined, everything), context);
+  const says = `${place.node} still has disks with this number, which the restore neither uses nor deletes. ${disks}`;
+  return { ...plan, risks: [...(plan.risks ?? []), { code: 'newer-copy' as const, says }] };
 }
 
 async function findSetAside({ vmid, type, name }: Guest, intent: InPlaceIntent, context: PlanContext) {

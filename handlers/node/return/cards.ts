@@ -1,6 +1,7 @@
 import { LOST_CHANGES } from '../../../src/core/changes/common-changes.ts';
 import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
-import type { Card, CardText } from '../../../src/core/chat/card.ts';
+import type { CardText } from '../../../src/core/chat/card.ts';
+import type { CardWithOffers } from '../../../src/core/commands/command.ts';
 import { guestsNotMovedBack } from '../../../src/core/operations/node/power.ts';
 import { wasLeftAlone } from '../../../src/core/plans/own-work.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
@@ -10,6 +11,7 @@ import { countOf, listFirstNames } from '../../../src/core/text/format.ts';
 import { nameGuests } from '../../../src/core/text/say-once.ts';
 import { dangersOf, previewCard, resultCard } from '../../cards/change-cards.ts';
 import { describeConcurrency } from '../../guest/migration/downtime.ts';
+import { type RoomToMake, wordRoomToMake } from './make-room.ts';
 
 export type ReturnIntent = {
   readonly node: string;
@@ -19,6 +21,7 @@ export type ReturnIntent = {
   readonly steps: readonly string[];
   /** The guests that HA moves home by itself, with their names. */
   readonly byHa?: readonly { readonly vmid: number; readonly guest: string }[];
+  readonly room?: RoomToMake;
 };
 
 export function previewReturn(plan: Plan<ReturnIntent>) {
@@ -32,7 +35,7 @@ export function previewReturn(plan: Plan<ReturnIntent>) {
   const offline = running.filter(({ type }) => type === 'lxc');
   const losing = named(plan.risks.filter(({ code }) => LOST_CHANGES.includes(code))).join(', ');
 
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   if (changes.some(({ kind }) => kind === 'replication')) lines.push('Bascule enables replication again.');
   if (moves.length === 0) lines.push(plan.isPartial ? 'This moves no guest.' : 'No guest has to move.');
   if (named(moves).length > 0) lines.push(`To ${plan.intent.node}: ${listFirstNames(named(moves), 6)}`);
@@ -40,19 +43,23 @@ export function previewReturn(plan: Plan<ReturnIntent>) {
   if (plan.intent.byHa?.length) lines.push('HA moves its own guests back as soon as the maintenance ends.');
   if (changes.some(({ kind }) => kind === 'ha')) lines.push('The HA settings from before the outage are restored.');
   if (losing) lines.push('To keep the changes of a guest, ask again with except: and its name.');
+  const room = wordRoomToMake(plan.intent.room);
+  lines.push(...room.lines);
   const steps = ownMoves(plan);
   const pace = describeConcurrency({ ...plan, steps }, 'Bascule moves the guests back');
   const containers = listFirstNames(named(offline), 6) || 'containers';
-  return previewCard(plan, lines, {
+  const card = previewCard(plan, lines, {
     summary: losing ? `Deletes the lost changes of ${losing}.` : undefined,
     dangers: dangersOf('interrupts', offline.length > 0 ? [`Offline while moving: ${containers}.`] : []),
     details: steps.length > 0 ? [...pace, 'You can stop the run at any time.'] : [],
   });
+  // A button here would take the place of this plan, so the result has them.
+  return room.code ? { ...card, code: room.code } : card;
 }
 
 const ownMoves = ({ steps }: Plan) => steps.filter(({ probe }) => probe.kind === 'guest-moved');
 
-export function returnResult(plan: Plan<ReturnIntent>, run: RunRecord): Card {
+export function returnResult(plan: Plan<ReturnIntent>, run: RunRecord): CardWithOffers {
   const { node, byHa = [] } = plan.intent;
   const done = new Set(run.steps.filter((row) => row.state === 'done' && !wasLeftAlone(row)).map(({ name }) => name));
   const movedCount = ownMoves(plan).filter(({ name }) => done.has(name)).length;
@@ -72,5 +79,6 @@ export function returnResult(plan: Plan<ReturnIntent>, run: RunRecord): Card {
     plan.intent.steps.length === plan.steps.length
       ? `Returned: ${node} takes guests again${isWhole ? '' : ', but NOT all are back'}`
       : `${node} is ${isWhole ? '' : 'only PARTLY '}back to normal`;
-  return { ...resultCard(title, run, lines), tone: isWhole ? 'good' : 'warning' };
+  const room = wordRoomToMake(plan.intent.room);
+  return { ...room, ...resultCard(title, run, [...lines, ...room.lines]), tone: isWhole ? 'good' : 'warning' };
 }

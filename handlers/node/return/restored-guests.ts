@@ -1,93 +1,182 @@
+import type { Fact } from '../../../src/core/chat/card.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { unlessFailed } from '../../../src/core/failure.ts';
 import { otherNodeOfJob } from '../../../src/core/ha/old-copies.ts';
-import { findKeptDisks, type KeptDisks } from '../../../src/core/old-disks/find-kept.ts';
+import { describeOldDisks } from '../../../src/core/old-disks/describe.ts';
+import { mayOfferDeletion } from '../../../src/core/old-disks/judge.ts';
+import { readGuestLacks } from '../../../src/core/old-disks/lacks.ts';
+import { type JudgedKeptDisks, judgeKeptDisks } from '../../../src/core/old-disks/read.ts';
 import { setAsideRecord } from '../../../src/core/operations/guest/set-aside.ts';
+import { storageOfVolume } from '../../../src/core/operations/lookups.ts';
 import { recordStep } from '../../../src/core/operations/record.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
 import type { PlannedStep } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { readSetAside, type SetAside } from '../../../src/core/store/set-aside.ts';
+import { readSetAside } from '../../../src/core/store/set-aside.ts';
 import { cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { nameGuests } from '../../../src/core/text/say-once.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
-import { HIDDEN_GUESTS_STAY, planMoveHome, standing, type WayHome } from './move-home.ts';
+import { findRoomToMake } from './make-room.ts';
+import { HIDDEN_GUESTS_STAY, type MoveHome, planMoveHome, standing, type WayHome } from './move-home.ts';
+import { findGuestsWithoutRoom } from './room.ts';
 
 /**
  * A guest that was restored from a backup during the outage moves home beside its old disks, which Proxmox leaves alone:
  * the arriving ones get other names. The old ones hold its newest data, so no replication to that node is enabled.
  */
 
-type Way = WayHome & { readonly leftOut: readonly number[] };
+export type RestoredWay = WayHome & {
+  readonly leftOut: readonly number[];
+  /** When the drain began that this return ends, in epoch seconds. */
+  readonly drainedAt?: number | undefined;
+};
 
-export async function planRestoredGuests(node: string, way: Way, context: PlanContext) {
-  const { everything, kept, reader } = context;
-  const records = (await readSetAside(kept, reader.name)).filter((record) => record.node === node);
-  const found = await findKeptDisks(records, everything);
-  const ofGuests = await mapWithLimit([...Map.groupBy(found, ({ aside }) => aside.vmid)], async ([vmid, own]) => {
-    const guest = way.guests.find((listed) => listed.vmid === vmid);
-    return guest && (await isStillThatGuest(guest, own, context)) ? [{ guest, own }] : [];
-  });
-  const restored = ofGuests.flat().sort((a, b) => a.guest.vmid - b.guest.vmid);
+interface RestoredGuest {
+  readonly guest: Guest;
+  /** Its records on that node, the newest first. */
+  readonly own: readonly JudgedKeptDisks[];
+}
+
+const hasOldDisks = ({ own }: RestoredGuest): boolean => own.some(({ volids }) => volids.length > 0);
+const vmidsOf = (some: readonly RestoredGuest[]): number[] => some.map(({ guest }) => guest.vmid);
+
+export async function planRestoredGuests(node: string, way: RestoredWay, context: PlanContext) {
+  const { reader } = context;
+  const restored = await readRestoredGuests(node, context);
+  const away = restored.filter(({ guest, own }) => guest.node !== node && own[0]?.aside.mayGoHome);
+  // People who have drained the node since have left these guests where they are.
+  const ofOutage = away.filter(({ own }) => (own[0]?.aside.until ?? 0) > (way.drainedAt ?? 0));
+  const waiting = ofOutage.filter(({ guest }) => !way.leftOut.includes(guest.vmid));
   const visible = new Set((await reader.guests()).map(({ vmid }) => vmid));
-  const waiting = restored.filter(
-    ({ guest, own }) => guest.node !== node && own[0]?.aside.mayGoHome && !way.leftOut.includes(guest.vmid),
+  const shown = waiting.filter(({ guest }) => visible.has(guest.vmid));
+
+  const moves = await mapWithLimit(shown, async (one) => ({ ...one, move: await judgeMove(one, node, way, context) }));
+  const withoutRoom = await addUpMoves(moves, restored, node, context);
+  const planned = await mapWithLimit(moves, (one) => planGuest(one, withoutRoom.get(one.guest.vmid), node, context));
+  const inSight = restored.filter(({ guest }) => visible.has(guest.vmid));
+  const room = await findRoomToMake(
+    node,
+    inSight.flatMap(({ own }) => own),
+    withoutRoom,
+    context,
   );
-  const { shown = [], hidden = [] } = Object.groupBy(waiting, ({ guest }) =>
-    visible.has(guest.vmid) ? 'shown' : 'hidden',
+  const named = inSight.filter(
+    (one) => shown.includes(one) || room?.guests.some(({ vmid }) => vmid === one.guest.vmid),
   );
-  const all = await mapWithLimit(shown, ({ guest, own }) => planGuest(guest, own, node, way, context));
-  const withOldDisks = restored.filter(({ own }) => own.some(({ volids }) => volids.length > 0));
-  const moving = shown.filter((one, n) => all[n]?.steps.length && withOldDisks.includes(one)).map(({ guest }) => guest);
+  const stayingForGood = away.filter((one) => !ofOutage.includes(one) && !hasOldDisks(one));
   return {
     /** Nothing else of the outage's clean-up may touch these guests. */
-    vmids: [...new Set([...withOldDisks, ...waiting].map(({ guest }) => guest.vmid))],
-    steps: all.flatMap(({ steps }) => steps),
+    vmids: [...new Set(vmidsOf([...restored.filter(hasOldDisks), ...away]))],
+    /** The outage has taken these away. A drain may have moved the others since. */
+    ofOutage: vmidsOf(ofOutage),
+    steps: planned.flatMap(({ steps }) => steps),
+    /** They go with the return from that drain. */
+    notes: stayingForGood.flatMap(({ own }) => own.map((one, index) => noteStep(one, index, []))),
     observations: [
-      ...(moving.length > 0 ? [standing(`Kept on ${node}`, `the old disks of ${nameGuests(moving)}`)] : []),
-      ...all.flatMap(({ facts }) => facts),
+      ...named.filter(hasOldDisks).map((one) => keptFact(one, node, context)),
+      ...planned.flatMap(({ facts }) => facts),
     ],
-    left: [...all.flatMap(({ left }) => left), ...(hidden.length > 0 ? [HIDDEN_GUESTS_STAY] : [])],
+    left: [...planned.flatMap(({ left }) => left), ...(shown.length < waiting.length ? [HIDDEN_GUESTS_STAY] : [])],
     locks: shown.map(({ guest }) => guestLock(reader.name, guest.vmid)),
+    room,
   };
 }
 
-/** The guest may have been destroyed since, and another may have got its number. */
-async function isStillThatGuest(guest: Guest, own: readonly KeptDisks[], { everything }: PlanContext) {
-  const detail = await unlessFailed(() => everything.guestDetail(guest));
-  return own.some(
-    ({ aside }) => aside.type === guest.type && (!detail || aside.mac === detail.mac || aside.name === guest.name),
-  );
+async function readRestoredGuests(node: string, { everything, kept, nodes }: PlanContext) {
+  const records = (await readSetAside(kept, everything.name)).filter((record) => record.node === node);
+  const found = await judgeKeptDisks(records, { reader: everything, kept, nodes });
+  const restored: RestoredGuest[] = [];
+  for (const ofNumber of Map.groupBy(found, ({ aside }) => aside.vmid).values()) {
+    const own = ofNumber.filter(({ guest }) => guest);
+    if (own[0]?.guest) restored.push({ guest: own[0].guest, own });
+  }
+  return restored.sort((a, b) => a.guest.vmid - b.guest.vmid);
 }
 
-async function planGuest(guest: Guest, own: readonly KeptDisks[], node: string, way: WayHome, context: PlanContext) {
+function keptFact({ guest, own }: RestoredGuest, node: string, context: PlanContext): Fact {
+  const sentences = own.filter(({ disks }) => disks.length > 0).map(({ disks }) => describeOldDisks(disks, context));
+  return standing(`Old disks of ${nameGuests([guest])}, kept on ${node}`, sentences.join(' ').replace(/\.$/, ''));
+}
+
+/** Judges the move of one guest as if it came alone. */
+async function judgeMove(one: RestoredGuest, node: string, way: WayHome, context: PlanContext): Promise<MoveHome> {
+  const { guest, own } = one;
+  const { everything, kept } = context;
   const { vmid } = guest;
-  const stays = (why: string) => ({ steps: [], facts: [], left: [standing(nameGuests([guest]), why)] });
-  const jobs = (await context.everything.replicationJobs()).filter((job) => job.guest === vmid);
-  const homeward = jobs.find((job) => otherNodeOfJob(job, guest) === node);
-  const hasOldDisks = own.some(({ volids }) => volids.length > 0);
+  const goBack = cardTextAsString(commandText('recover', { vmid, target: node }));
+  const stays = (why: string) => ({ fact: standing(nameGuests([guest]), `stays on ${guest.node}: ${why}`) });
+  const lack = (await readGuestLacks(kept, everything.name)).get(vmid);
+  const hasOnlyCopy = own.some(({ disks }) => disks.some(({ holds }) => holds.kind === 'only-copy'));
+  // A record of an earlier release names no lack.
+  if (guest.status === 'stopped' && (lack || (hasOnlyCopy && !own[0]?.isRecorded))) {
+    const what = lack ? lack.lacks.join(', ') : 'data that only its old disks have';
+    const next = hasOldDisks(one) ? `. To go back to its own disks: ${goBack}` : '';
+    return stays(`it was restored without ${what}, and is off${next}`);
+  }
+  const jobs = await everything.replicationJobs();
+  const homeward = jobs.find((job) => job.guest === vmid && otherNodeOfJob(job, guest) === node);
   // A move to the target of a job runs that job first, even a disabled one (Proxmox VE 9.2).
-  if (homeward && hasOldDisks)
+  if (homeward && hasOldDisks(one)) {
+    const next = own.every(({ disks }) => mayOfferDeletion(disks)) ? 'Delete them first, or go' : 'Go';
     return stays(
-      `stays on ${guest.node}: a move would run replication ${homeward.id} over its old disks on ${node}, so that stays disabled. Delete them first, or go back to them: ${cardTextAsString(commandText('recover', { vmid, target: node }))}`,
+      `a move would run replication ${homeward.id} over its old disks on ${node}, so that stays disabled. ${next} back to them: ${goBack}`,
     );
-  const { step, fact, removal } = await planMoveHome({ vmid, to: guest.node }, node, way, context);
+  }
+  return planMoveHome({ vmid, to: guest.node }, node, way, context);
+}
+
+type JudgedMove = RestoredGuest & { readonly move: MoveHome };
+
+async function addUpMoves(
+  moves: readonly JudgedMove[],
+  restored: readonly RestoredGuest[],
+  node: string,
+  { everything }: PlanContext,
+): Promise<ReadonlyMap<number, string>> {
+  const arrivals = moves.map(({ guest, move }) => ({
+    vmid: guest.vmid,
+    bytesByStorage: move.bytesByStorage ?? new Map(),
+  }));
+  if (arrivals.length === 0) return new Map();
+  const volids = restored.flatMap(({ own }) => own).flatMap((one) => one.volids);
+  // Where the storages cannot be read, each guest stays for that reason.
+  const storages = (await unlessFailed(() => everything.storages(node))) ?? [];
+  return findGuestsWithoutRoom(arrivals, storages, new Set(volids.map(storageOfVolume)));
+}
+
+async function planGuest(
+  { guest, own, move }: JudgedMove,
+  full: string | undefined,
+  node: string,
+  context: PlanContext,
+) {
+  const { vmid } = guest;
+  const { step, fact, removal } = move;
+  const stays = (why: string) => ({ steps: [], facts: [], left: [standing(nameGuests([guest]), why)] });
   if (!step) return stays(fact.value);
-  const move: PlannedStep = { ...step, alone: true, needs: removal ? [removal.name] : [] };
-  const notes = own.map((one, index) => noteStep(one, `home-${vmid}-${index}`, move.name));
-  const paused = jobs.filter(({ disabled }) => disabled).map(({ id }) => `replication ${id} stays disabled`);
+  if (full !== undefined) {
+    const alone = cardTextAsString(commandText('migrate', { vmid, target: node }));
+    return stays(
+      `stays on ${guest.node}: it would leave too little room on ${full} of ${node}. To move it anyway: ${alone}`,
+    );
+  }
+  const moving: PlannedStep = { ...step, alone: true, needs: removal ? [removal.name] : [] };
+  const notes = own.map((one, index) => noteStep(one, index, [moving.name]));
+  const paused = (await context.everything.replicationJobs()).filter((job) => job.guest === vmid && job.disabled);
   return {
-    steps: [...(removal ? [removal] : []), move, ...notes],
+    steps: [...(removal ? [removal] : []), moving, ...notes],
     facts: [fact],
-    left: paused.map((value) => standing(nameGuests([guest]), value)),
+    left: paused.map(({ id }) => standing(nameGuests([guest]), `replication ${id} stays disabled`)),
   };
 }
 
-/** A record whose disks are gone goes too, since the arriving disks may get their names. */
-function noteStep({ aside, volids }: KeptDisks, name: string, move: string): PlannedStep {
-  const value: SetAside | null = volids.length > 0 ? { ...aside, mayGoHome: false, isNumberHeld: false } : null;
-  const says = `Noting that ${guestLabel(aside)} is back on ${aside.node}`;
-  const { undo: _, ...step } = recordStep(setAsideRecord(aside, value), aside, { name, says });
-  return { ...step, alone: true, needs: [move] };
+/** The record forgets the disks that are gone, since the arriving ones may get their names. */
+function noteStep({ aside, volids, contents }: JudgedKeptDisks, index: number, needs: readonly string[]): PlannedStep {
+  const isOver = volids.length === 0 && !contents?.isIgnoredByHa && !contents?.lacks;
+  const value = isOver ? null : { ...aside, volumes: volids, mayGoHome: false, isNumberHeld: false };
+  const place = needs.length > 0 ? `is back on ${aside.node}` : `does not return to ${aside.node}`;
+  const details = { name: `home-${aside.vmid}-${index}`, says: `Noting that ${guestLabel(aside)} ${place}` };
+  const { undo: _, ...step } = recordStep(setAsideRecord(aside, value), aside, details);
+  return { ...step, alone: true, needs };
 }

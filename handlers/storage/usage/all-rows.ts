@@ -1,7 +1,7 @@
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { StorageUse } from '../../../src/core/cluster/guest-settings.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
-import { findKeptDisks, type KeptDisks } from '../../../src/core/old-disks/find-kept.ts';
+import { type JudgedKeptDisks, judgeKeptDisks } from '../../../src/core/old-disks/read.ts';
 import { mayBeDisk } from '../../../src/core/pve/content-types.ts';
 import { readSetAside } from '../../../src/core/store/set-aside.ts';
 import { countOf } from '../../../src/core/text/format.ts';
@@ -24,7 +24,7 @@ export async function readUsageRows(
   ]);
   const now = toSeconds(clock.now());
   const files = volumes.filter((volume) => volume.content !== 'backup' && !mayBeDisk(volume));
-  let kept: Promise<readonly KeptDisks[]> | undefined;
+  let kept: Promise<readonly JudgedKeptDisks[]> | undefined;
   let use: Promise<StorageUse> | undefined;
   let restores: Promise<readonly NodeRestores[]> | undefined;
   const scan: StorageScan = {
@@ -58,10 +58,10 @@ async function readStorageUse({ node, storage }: NodeStorage, { reader }: ReadCo
   return read.value;
 }
 
-async function readKeptDisks({ node, storage }: NodeStorage, { kept, reader }: ReadContext) {
-  const records = await readSetAside(kept, reader.name);
-  return findKeptDisks(
+async function readKeptDisks({ node, storage }: NodeStorage, context: ReadContext) {
+  const records = await readSetAside(context.kept, context.reader.name);
+  return judgeKeptDisks(
     records.filter((record) => record.node === node || storage.shared),
-    reader,
+    context,
   );
 }

@@ -18,12 +18,12 @@ export async function readKeptConfigs(
   { context: { nodes, reader }, node, storage }: StorageScan,
 ): Promise<readonly KeptConfig[] | undefined> {
   const all = await reader.nodes();
-  // A config is set aside only by another node, while its own is down.
-  if (disk?.vmid === undefined || all.length === 1) return [];
+  if (disk?.vmid === undefined) return [];
   const { vmid } = disk;
   // Each node has the configs of all.
   const asked = [node, ...all.flatMap(({ name, online }) => (online ? name : []))].find((name) => nodes.has(name));
-  if (asked === undefined) return undefined;
+  // On a single host, a config is set aside only by the node program or by the lines of its plans.
+  if (asked === undefined) return all.length === 1 ? [] : undefined;
   const folders = (storage.shared ? all.map(({ name }) => name) : [node]).flatMap((from) =>
     // The name of a volume does not tell the type of a guest that is gone.
     (['lxc', 'qemu'] as const).map((type) => ({ vmid, type, from })),

@@ -44,7 +44,13 @@ async function readRestoresOn(node: string, reader: ClusterReader): Promise<Node
   }
   // One that failed counts too: the old config was removed before it.
   const restores = tasks.filter(({ type }) => type === 'qmrestore' || type === 'vzrestore');
-  return { restores, knownSince: page.cutAt ?? keptSince };
+  return { restores, tasks, knownSince: page.cutAt ?? keptSince };
+}
+
+export interface RestoreDoubt {
+  readonly says: string;
+  /** A task shows the restore. Otherwise the tasks are incomplete. */
+  readonly isKnown?: true;
 }
 
 /** Resolves a function that says why a disk of this guest may be from before a restore, or undefined if it is not. */
@@ -52,7 +58,7 @@ export async function readRestoreDoubt(
   guest: Guest,
   zfs: ZfsSnapshots | undefined,
   scan: StorageScan,
-): Promise<(disk: StoredVolume) => string | undefined> {
+): Promise<(disk: StoredVolume) => RestoreDoubt | undefined> {
   const byNode = await scan.readRestores();
   const [newest] = byNode
     .flatMap(({ restores }) => restores.filter((task) => vmidOfTask(task) === guest.vmid))
@@ -64,10 +70,12 @@ export async function readRestoreDoubt(
   return (disk) => {
     // What was replicated after the restore came from the restored guest.
     const replicatedAt = lastReplicationOf(disk, zfs);
-    if (newest && replicatedAt <= newest.start) return describeRestore(newest, label, day(newest.start));
-    if (unread) return `The bot cannot see whether ${label} was restored from a backup: ${unread}.`;
+    if (newest && replicatedAt <= newest.start)
+      return { says: describeRestore(newest, label, day(newest.start)), isKnown: true };
+    if (unread) return { says: `The bot cannot see whether ${label} was restored from a backup: ${unread}.` };
     if (Math.max(replicatedAt, disk.at) >= knownSince) return undefined;
-    return `The bot cannot see whether ${label} was restored from a backup before ${day(knownSince)}: Proxmox keeps only its newest tasks.`;
+    const says = `The bot cannot see whether ${label} was restored from a backup before ${day(knownSince)}: Proxmox keeps only its newest tasks.`;
+    return { says };
   };
 }
 

@@ -3,7 +3,7 @@ import type { Guest, ReplicationJob, Storage } from '../../../src/core/cluster/c
 import type { StorageUse, StoredVolume } from '../../../src/core/cluster/guest-settings.ts';
 import type { ProxmoxTask } from '../../../src/core/cluster/tasks.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
-import type { KeptDisks } from '../../../src/core/old-disks/find-kept.ts';
+import type { JudgedKeptDisks } from '../../../src/core/old-disks/read.ts';
 
 /** One row of `storage space`: something that uses space. */
 export interface UsageRow {
@@ -22,6 +22,8 @@ export interface UsageRow {
     readonly restore?: string;
     readonly type: readonly string[];
   };
+  /** What the judge of old disks says of it. With `isSpared`, no line or button may delete it. */
+  readonly old?: { readonly says: string; readonly isSpared: boolean };
   /** It seems unused, and this is why that is not certain. */
   readonly doubt?: string;
 }
@@ -31,9 +33,10 @@ export interface NodeStorage {
   readonly storage: Storage;
 }
 
-/** The restores in the task list of one node. */
+/** The task list of one node, and the restores in it. */
 export interface NodeRestores {
   readonly restores: readonly ProxmoxTask[];
+  readonly tasks?: readonly ProxmoxTask[];
   /** Those before this time, in epoch seconds, may be missing. */
   readonly knownSince?: number | undefined;
   /** Any may be missing, and this says why. */
@@ -46,9 +49,9 @@ export interface StorageScan extends NodeStorage {
   readonly context: ReadContext;
   /** It reads many configurations, so it is asked only before a disk is offered. */
   readUse(): Promise<StorageUse>;
-  /** The disks on this storage that recoveries have kept. They are never offered. */
-  readKept(): Promise<readonly KeptDisks[]>;
-  /** It asks every node, so it is called only before a disk of an existing guest is offered. */
+  /** The disks on this storage that recoveries have kept. */
+  readKept(): Promise<readonly JudgedKeptDisks[]>;
+  /** It asks every node, so it is called only before a disk is offered. */
   readRestores(): Promise<readonly NodeRestores[]>;
 }
 

@@ -14,6 +14,7 @@ import type {
 } from '../../core/chat/chat.ts';
 import { shownCommandName } from '../../core/commands/command.ts';
 import { Failed, type Failure } from '../../core/failure.ts';
+import { storedRecords } from '../../core/store/kept-records.ts';
 import type { StoredOffer } from '../../core/store/store.ts';
 import { withoutSecondFactorCode } from '../../requests/forms.ts';
 import { checkButtonForm, requestButtonPrompt } from '../buttons/request-buttons.ts';
@@ -119,7 +120,7 @@ export class ChatForms {
     const { store, clock } = this.#parts;
     const words = await command.buttonForm?.(offer.options, {
       alert: (id) => store.incident(id),
-      kept: { entries: (shelf) => store.keptRecords(shelf) },
+      kept: storedRecords(store),
       now: clock.now(),
     });
     const { title = offer.command.slice(0, 24), note, required: needed, values } = words ?? {};

@@ -4,6 +4,7 @@ import type { ChatPlace } from '../../core/chat/chat.ts';
 import { ALL_CLUSTERS, type ChangeCommand, shownCommandName } from '../../core/commands/command.ts';
 import { fail } from '../../core/failure.ts';
 import type { PolicyResource } from '../../core/people/policy.ts';
+import { storedRecords } from '../../core/store/kept-records.ts';
 import { WAS_NOT_RUN } from '../../core/text/common-words.ts';
 import { commandPrefixAt } from '../../requests/planning.ts';
 import type { ChatParts } from '../dependencies.ts';
@@ -72,9 +73,7 @@ async function chooseAmongSeveral(
     return { cluster: visible.find((name) => name === alert?.cluster) ?? visible[0] };
   }
   if ('plan' in command && (isForAll || command.findClusters)) {
-    const concerned = await command.findClusters?.(values as never, {
-      entries: (name) => parts.store.keptRecords(name),
-    });
+    const concerned = await command.findClusters?.(values as never, storedRecords(parts.store));
     const candidates = visible.filter((name) => concerned?.includes(name) ?? true);
     return { cluster: clusterToHoldRequest(command, candidates.length > 0 ? candidates : visible, asker, parts) };
   }

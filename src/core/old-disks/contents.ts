@@ -19,8 +19,8 @@ const keptContentsSchema = z.object({
   unsaved: z.array(z.string()).readonly(),
   /** What the restored guest lacks, such as `mp0 /srv`. It goes once the guest has run all the same. */
   lacks: z.array(z.string()).readonly().optional(),
-  /** It started at boot until it was restored with that lack. */
-  hadOnboot: z.boolean().optional(),
+  /** The recovery has told HA to ignore the guest. It goes once HA manages the guest again. */
+  isIgnoredByHa: z.boolean().optional(),
 });
 export type KeptContents = z.infer<typeof keptContentsSchema>;
 

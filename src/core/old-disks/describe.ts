@@ -1,34 +1,54 @@
+import { toMs } from '../basics/time-units.ts';
+import type { CardText } from '../chat/card.ts';
+import type { Clock } from '../clock.ts';
+import { cardText, cardTextAsString } from '../text/card-text.ts';
+import { formatDayNear } from '../text/format.ts';
+import { joinText } from '../text/parts.ts';
 import type { OldDisk } from './judge.ts';
 
 /** Words a time in epoch seconds. */
-export type SayTime = (at: number) => string;
+type SayTime = (at: number) => CardText;
 
 /** Says what these disks of one guest hold, in one sentence for each kind of data. */
-export function describeOldDisks(disks: readonly OldDisk[], sayTime: SayTime): string {
+export function oldDisksText(disks: readonly OldDisk[], sayTime: SayTime): CardText {
   const byKind = Map.groupBy(disks, ({ holds }) => holds.kind);
-  return [...byKind.values()].map((alike) => describeAlike(alike, sayTime)).join(' ');
+  return joinText(
+    [...byKind.values()].map((alike) => describeAlike(alike, sayTime)),
+    ' ',
+  );
 }
 
-function describeAlike(disks: readonly OldDisk[], sayTime: SayTime): string {
+/** The same for an answer or a plan, whose times are told from now. */
+export function describeOldDisks(
+  disks: readonly OldDisk[],
+  { clock, zone }: { readonly clock: Pick<Clock, 'now'>; readonly zone: string },
+): string {
+  return cardTextAsString(oldDisksText(disks, (at) => formatDayNear(toMs(at), clock.now(), zone)));
+}
+
+function describeAlike(disks: readonly OldDisk[], sayTime: SayTime): CardText {
   const [first] = disks;
   if (!first) return '';
   const { holds, until, vmid } = first;
   const names = disks.map(({ volid }) => volid).join(', ');
   const [is, has, it] = disks.length > 1 ? ['are', 'have', 'them'] : ['is', 'has', 'it'];
-  const ofData = until === undefined ? '' : ` of its data until ${sayTime(until)}`;
+  const toEnd = until === undefined ? '' : cardText` until ${sayTime(until)}`;
   switch (holds.kind) {
     case 'only-copy':
-      return `${names} ${is} the ONLY COPY${ofData}: no backup holds ${it}.`;
+      return cardText`${names} ${is} the only copy of its data${toEnd}: no backup holds ${it}.`;
     case 'last-hours': {
-      const from = holds.since === undefined ? 'its backup' : sayTime(holds.since);
-      const to = until === undefined ? 'on' : `until ${sayTime(until)}`;
-      return `Only ${names} ${has} what it wrote from ${from} ${to}.`;
+      const from = holds.since === undefined ? 'its backup (time unknown)' : sayTime(holds.since);
+      return cardText`Only ${names} ${has} what it wrote from ${from}${toEnd}.`;
     }
     case 'maybe-newer':
-      return `${names} may be newer than the last backup of ${vmid}, from ${sayTime(holds.since)}.`;
+      return cardText`${names} may be newer than the backup of ${vmid} from ${sayTime(holds.since)}.`;
     case 'leftover':
       return `${names} stayed when ${vmid} was destroyed.`;
     case 'unknown':
-      return `${names} may be the only copy${ofData}: it is unknown whether a backup holds ${it}.`;
+      return cardText`${names} may be the only copy of its data${toEnd}: whether a backup holds ${it} is unknown.`;
   }
 }
+
+/** This stands in place of a line or button. It is no command, so that nobody pastes it. */
+export const DELETE_ONLY_BY_NAME =
+  'No card offers to delete such a disk. If nobody needs it, name it yourself after volume: in a request to remove a disk of that guest.';

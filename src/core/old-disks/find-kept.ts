@@ -17,6 +17,8 @@ export interface KeptDisks {
   readonly volids: readonly string[];
   /** By volid, the key under which Proxmox has taken a disk into the guest's config, as an unused one. */
   readonly unusedKeys: Readonly<Record<string, string>>;
+  /** The disks of the record that the guest uses, or whose names its present disks have. */
+  readonly inUse?: readonly string[];
   /** The node, a storage or the guest could not be read, so all disks of the record count as kept. */
   readonly isUnchecked?: true;
 }
@@ -43,7 +45,7 @@ export async function checkKeptVolumes(
   place: Pick<SetAside, 'vmid' | 'type' | 'node'>,
   named: readonly string[],
   reader: Reader,
-): Promise<Pick<KeptDisks, 'volids' | 'unusedKeys'> | undefined> {
+): Promise<Pick<KeptDisks, 'volids' | 'unusedKeys' | 'inUse'> | undefined> {
   const [nodes, guests] = await Promise.all([reader.nodes(), reader.guests()]);
   const node = nodes.find(({ name }) => name === place.node);
   if (!node || named.length === 0) return { volids: [], unusedKeys: {} };
@@ -73,7 +75,8 @@ export function withoutPresentDisks(existing: readonly string[], present: readon
     volids.push(volid);
     if (keys[0]) unusedKeys[volid] = keys[0];
   }
-  return { volids, unusedKeys };
+  const inUse = existing.filter((volid) => !volids.includes(volid));
+  return { volids, unusedKeys, ...(inUse.length > 0 && { inUse }) };
 }
 
 /** A job that has run has put replicas there, which have the names of the present disks. */

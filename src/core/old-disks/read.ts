@@ -1,27 +1,31 @@
+import { isOwnBackup } from '../backups/backup-owner.ts';
 import { isIntactBackup } from '../backups/usable-backups.ts';
-import type { ClusterReader, Guest } from '../cluster/cluster.ts';
+import type { Backup, ClusterReader, Guest } from '../cluster/cluster.ts';
 import { unlessFailed } from '../failure.ts';
 import type { LostGuest, NodeReader } from '../node-program/nodes.ts';
 import { parseGuestSetup } from '../pve/guest-config.ts';
 import type { KeptRecords } from '../store/kept-records.ts';
-import { type SetAside, setAsideKey } from '../store/set-aside.ts';
+import { readSetAside, type SetAside, setAsideKey } from '../store/set-aside.ts';
 import { mapWithLimit } from '../waiting/slices.ts';
-import { contentsByConfig, type KeptContents, readKeptContents } from './contents.ts';
+import { contentsBesideBackup, contentsByConfig, type KeptContents, readKeptContents } from './contents.ts';
 import { findKeptDisks, type KeptDisks } from './find-kept.ts';
-import { type GuestlessDiskEvidence, judgeOldDisk, type KeptDiskEvidence, type OldDisk } from './judge.ts';
+import { judgeOldDisk, type KeptDiskEvidence, type OldDisk } from './judge.ts';
+import { isGuestOfRecord } from './lacks.ts';
 
 /** This file gathers what the judge of old disks needs. */
 
 export interface OldDiskSources {
   readonly reader: ClusterReader;
   readonly kept: Pick<KeptRecords, 'entries'>;
-  readonly nodes: Pick<NodeReader, 'has' | 'lostGuest'>;
+  readonly nodes: Pick<NodeReader, 'has' | 'lostGuest'> | undefined;
 }
 
 export interface JudgedKeptDisks extends KeptDisks {
   /** There is one for each of `volids`. */
   readonly disks: readonly OldDisk[];
   readonly contents: KeptContents | undefined;
+  /** Otherwise `contents` were worked out from the kept config. */
+  readonly isRecorded: boolean;
   /** The guest that has gone on without these disks, unless it is gone or another has its number. */
   readonly guest: Guest | undefined;
 }
@@ -44,41 +48,56 @@ export async function judgeKeptDisks(
     const listed = guestByVmid.get(aside.vmid);
     const guest = listed && (await isGuestOf(aside, listed, reader)) ? listed : undefined;
     const ofRecord = recorded.get(setAsideKey(aside));
-    if (volids.length === 0) return { ...one, disks: [], contents: ofRecord, guest };
-    const contents = ofRecord ?? (await readContentsOfConfig(aside, sources));
-    const otherCopy = guest ? 'guest' : await findCopyWithoutGuest(aside, listed, reader);
+    const isRecorded = ofRecord !== undefined;
+    if (volids.length === 0) return { ...one, disks: [], contents: ofRecord, isRecorded, guest };
+    const contents = ofRecord ?? (one.isUnchecked ? undefined : await workOutContents(aside, sources));
+    const otherCopy = await findOtherCopy(one, guest, listed, reader);
     const disks = volids.map((volid) => judgeOldDisk({ volid, aside, contents, otherCopy }));
-    return { ...one, disks, contents, guest };
+    return { ...one, disks, contents, isRecorded, guest };
   });
+}
+
+/** The same for all records with that number. Plans judge by all that the token sees. */
+export async function judgeKeptDisksOf(
+  vmid: number,
+  { everything, kept, nodes, reader }: OldDiskSources & { readonly everything?: ClusterReader },
+): Promise<readonly JudgedKeptDisks[]> {
+  const records = (await readSetAside(kept, reader.name)).filter((record) => record.vmid === vmid);
+  return judgeKeptDisks(records, { reader: everything ?? reader, kept, nodes });
 }
 
 /** The guest may have been destroyed since, and another may have got its number. */
 async function isGuestOf(aside: SetAside, guest: Guest, reader: ClusterReader): Promise<boolean> {
   if (aside.type !== guest.type) return false;
-  if (aside.name === guest.name) return true;
+  if (isGuestOfRecord(aside, guest)) return true;
   const detail = await unlessFailed(() => reader.guestDetail(guest));
-  return !detail || detail.mac === aside.mac;
+  return !detail || isGuestOfRecord(aside, detail);
 }
 
-async function findCopyWithoutGuest(
-  aside: SetAside,
-  successor: Guest | undefined,
+async function findOtherCopy(
+  { aside, isUnchecked }: KeptDisks,
+  guest: Guest | undefined,
+  listed: Guest | undefined,
   reader: ClusterReader,
 ): Promise<KeptDiskEvidence['otherCopy']> {
-  // The backups under that number may be the successor's.
-  if (successor) return 'unknown';
+  // A guest whose node has failed in turn may never come back.
+  if (guest && guest.status !== 'unknown') return 'guest';
+  // The backups under that number may be those of the guest that has it now.
+  if (listed && !guest) return 'unknown';
+  if (isUnchecked) return 'unknown';
   const lastBackup = await readLastBackup(aside, reader);
-  return typeof lastBackup === 'number' ? 'backup' : lastBackup;
+  return typeof lastBackup === 'string' ? lastBackup : 'backup';
 }
 
 export async function readLastBackup(
   place: Pick<Guest, 'vmid' | 'node'>,
   reader: Pick<ClusterReader, 'backups'>,
-): Promise<GuestlessDiskEvidence['lastBackup']> {
+): Promise<Backup | 'none' | 'unknown'> {
   const listing = await unlessFailed(() => reader.backups(place));
   if (!listing) return 'unknown';
   const usable = listing.found.filter((backup) => isIntactBackup(backup) && backup.owner !== 'another-cluster');
-  if (usable.length > 0) return Math.max(...usable.map(({ at }) => at));
+  const [newest] = usable.toSorted((a, b) => b.at - a.at);
+  if (newest) return newest;
   return listing.unread.length > 0 ? 'unknown' : 'none';
 }
 
@@ -94,13 +113,37 @@ export function findKeptConfig(aside: SetAside, { kept = [] }: LostGuest): KeptC
   return kept.find(({ digest }) => digest === aside.digest) ?? kept.find(namesItsDisks);
 }
 
-/** Not every record says what its disks hold. */
-async function readContentsOfConfig(aside: SetAside, { nodes, reader }: OldDiskSources) {
-  const { vmid, type, node: from } = aside;
+/** Reads the configs that are set aside under that node. Resolves undefined if no node can tell. */
+export async function readKeptConfigsOn(
+  { vmid, type, node: from }: Pick<SetAside, 'vmid' | 'type' | 'node'>,
+  { nodes, reader }: OldDiskSources,
+): Promise<LostGuest | undefined> {
   // Each node has the configs of all.
-  const asked = (await reader.nodes()).find(({ name, online }) => online && nodes.has(name));
-  if (!asked) return undefined;
-  const configs = await unlessFailed(() => nodes.lostGuest(asked.name, { vmid, type, from, aside: true }));
+  const asked = (await reader.nodes()).find(({ name, online }) => online && nodes?.has(name));
+  if (!asked || !nodes) return undefined;
+  return unlessFailed(() => nodes.lostGuest(asked.name, { vmid, type, from, aside: true }));
+}
+
+/** Not every record says what its disks hold. The kept config and the last backup of that time do. */
+async function workOutContents(aside: SetAside, sources: OldDiskSources): Promise<KeptContents | undefined> {
+  const { reader } = sources;
+  const configs = await readKeptConfigsOn(aside, sources);
   const file = configs && findKeptConfig(aside, configs);
-  return file && contentsByConfig(parseGuestSetup(file.config).volumes, undefined);
+  if (!file) return undefined;
+  const { volumes } = parseGuestSetup(file.config);
+  const listing = await unlessFailed(() => reader.backups(aside));
+  const earlier = listing?.found.filter((one) => one.at <= aside.until && isOwnBackup(one) && isIntactBackup(one));
+  const [backup] = earlier?.toSorted((a, b) => b.at - a.at) ?? [];
+  const archived = backup && (await unlessFailed(() => reader.backupGuest(aside.node, backup.volid)));
+  return backup && archived ? contentsBesideBackup(volumes, backup, archived) : contentsByConfig(volumes, undefined);
+}
+
+/** Whether that node lets the bot delete a kept disk. Otherwise cards give root's lines. */
+export async function mayFreeKeptDisks(
+  node: string,
+  nodes: Pick<NodeReader, 'has' | 'hello'> | undefined,
+): Promise<boolean> {
+  if (!nodes?.has(node)) return false;
+  const program = await unlessFailed(() => nodes.hello(node));
+  return program?.verbs.includes('guest.free') ?? false;
 }

@@ -28,6 +28,11 @@ export interface KeptRecords {
   requesterOf?(run: string): Promise<string | undefined>;
 }
 
+/** Reads the records as they were written, for code that shows no people. */
+export const storedRecords = (store: {
+  keptRecords(shelf: string): Promise<readonly KeptRecord[]>;
+}): Pick<KeptRecords, 'entries'> => ({ entries: (shelf) => store.keptRecords(shelf) });
+
 /** Without a vmid, it is a link to GitHub. */
 export type RequestedAccess = Readonly<{ request: RequestRecord; person: string; cluster: string; vmid?: number }>;
 

@@ -1,115 +1,84 @@
 import { worded } from '../../core/alerts/advice.ts';
-import { type DetectorWorld, endsAs, type GuestName } from '../../core/alerts/news.ts';
-import type { CardText, CommandOffer } from '../../core/chat/card.ts';
-import type { KeptDisks } from '../../core/old-disks/find-kept.ts';
-import { GUEST_NOUN, GUEST_TOOL } from '../../core/pve/type-words.ts';
+import { endsAs } from '../../core/alerts/news.ts';
+import type { JudgedKeptDisks } from '../../core/old-disks/read.ts';
 import { setAsideKey } from '../../core/store/set-aside.ts';
-import { cardText, commandText } from '../../core/text/card-text.ts';
-import { guestPart, timePart } from '../../core/text/parts.ts';
-import { quoteForShell } from '../../core/text/shell-word.ts';
 import { defineCondition } from '../detection/condition.ts';
-import { guestList } from '../detection/guest-names.ts';
-import type { Trouble } from '../detection/tracking.ts';
+import type { TroubleEnd } from '../detection/tracking.ts';
+import { keptDisksTrouble, lackTrouble, type ToldLeftToDo } from './left-to-do/cards.ts';
 
 /**
  * A guest that was restored during an outage has two states, and neither contains the other. So the bot deletes neither,
- * and this alert lists the disks that the guest does not run on, from the node's return until they are gone.
+ * and one alert lists the disks that the guest does not run on, from the node's return until they are gone. Another says
+ * why a guest stays off that was restored without something.
  */
 
 /** The bot answers this itself. */
 export const KEPT_DISKS_ENDPOINT = 'bascule:kept-disks';
 
-interface Answer {
-  readonly found: readonly KeptDisks[];
+export interface KeptDisksAnswer {
+  /** The newest come first. */
+  readonly found: readonly JudgedKeptDisks[];
   /** The keys of all records of the cluster. */
   readonly keys: readonly string[];
+  /** The nodes that let the bot delete a kept disk. */
+  readonly freeingNodes: readonly string[];
+  /** The guests that a recovery has told HA to ignore, and that it still does. */
+  readonly ignoredByHa: readonly number[];
 }
 
 interface Memory {
-  /** The keys of the records whose disks were seen to be gone. They are not looked for again. */
+  /** The keys of the records of which nothing is left to do. They are not looked at again. */
   gone: string[];
 }
 
-type Told = { readonly node: string; readonly summary: string };
-
-const MAX_GUEST_LINES = 6;
-const MAX_BUTTONS = 3;
-
-export const keptDisksDetector = defineCondition<Memory, Told>({
+export const keptDisksDetector = defineCondition<Memory, ToldLeftToDo>({
   name: 'kept disks',
   kinds: { bad: 'old-disks-kept', ok: 'old-disks-kept' },
   postsAgainOn: ['summary'],
   hasNoDuration: true,
   initialMemory: { gone: [] },
   readsEndpoint: (endpoint) => endpoint === KEPT_DISKS_ENDPOINT,
-  readAnswer(memory, answer, { world }) {
-    const { found, keys } = answer.data as Answer;
+  readAnswer(memory, observation, { world }) {
+    const answer = observation.data as KeptDisksAnswer;
+    const { found, keys, ignoredByHa } = answer;
     // A record is written while its guest still runs on those disks, so a young one proves nothing yet.
-    const isSettled = ({ aside }: KeptDisks) => !aside.isNumberHeld;
-    const gone = found
-      .filter((one) => one.volids.length === 0 && isSettled(one))
-      .map(({ aside }) => setAsideKey(aside));
-    memory.gone = [...memory.gone.filter((key) => keys.includes(key)), ...gone];
+    const settled = found.filter(({ aside }) => !aside.isNumberHeld);
+    const lacking = settled.filter((one) => isLacking(one, found));
+    const withWork = settled.filter(({ aside, volids }) => volids.length > 0 || ignoredByHa.includes(aside.vmid));
+    const finished = settled.filter((one) => !withWork.includes(one) && !lacking.includes(one));
+    memory.gone = [
+      ...memory.gone.filter((key) => keys.includes(key)),
+      ...finished.map(({ aside }) => setAsideKey(aside)),
+    ];
     const unchecked = new Set(found.filter(({ isUnchecked }) => isUnchecked).map(({ aside }) => aside.node));
-    const kept = found.filter((one) => one.volids.length > 0 && isSettled(one) && !unchecked.has(one.aside.node));
+    const listed = withWork.filter(({ aside }) => !unchecked.has(aside.node));
+    const scene = { ...answer, lacking, zone: world.limits.zone };
     return {
-      troubles: [...Map.groupBy(kept, ({ aside }) => aside.node)].map(([node, some]) => troubleOf(node, some, world)),
-      endOf: ({ node }) =>
-        unchecked.has(node) ? undefined : { ...endsAs(true), ...worded(`${node} keeps no old disks any more`) },
+      troubles: [
+        ...lacking.map((one) => lackTrouble(one, scene)),
+        ...[...Map.groupBy(listed, ({ aside }) => aside.node)].map(([node, some]) =>
+          keptDisksTrouble(node, some, scene),
+        ),
+      ],
+      endOf(told) {
+        if (told.vmid !== undefined) return endOfLack(told.vmid, found);
+        if (unchecked.has(told.node)) return undefined;
+        return { ...endsAs(true), ...worded(`${told.node} keeps no old disks any more`) };
+      },
     };
   },
 });
 
-const guestOf = ({ aside: { vmid, type, name } }: KeptDisks): GuestName => ({ vmid, type, name });
-
-function troubleOf(node: string, unsorted: readonly KeptDisks[], world: DetectorWorld): Trouble<Told> {
-  const kept = unsorted.toSorted((a, b) => a.aside.vmid - b.aside.vmid);
-  const guests = [...new Map(kept.map((one) => [one.aside.vmid, guestOf(one)])).values()];
-  const present = guests.filter(({ vmid }) => vmid in world.guests);
-  const isAway = ({ aside }: KeptDisks) => aside.mayGoHome && (world.guests[aside.vmid]?.node ?? node) !== node;
-  const home = kept.some(isAway)
-    ? [{ label: `Return ${node} to normal`, command: 'node return', options: { node } }]
-    : [];
-  const offers = [...home, ...present.slice(0, MAX_BUTTONS - home.length).map((guest) => goBackOffer(guest, node))];
-
-  const lines = kept.slice(0, MAX_GUEST_LINES).map((one) => keptLine(one, world));
-  if (kept.length > MAX_GUEST_LINES)
-    lines.push(cardText`Also: ${guestList(kept.slice(MAX_GUEST_LINES).map(guestOf))}.`);
-  lines.push('The guests run on other disks, with what they have written since. Bascule deletes neither state.');
-  if (home.length > 0) lines.push(cardText`To move them home as they are: ${commandText('node return', { node })}`);
-  const [first] = present;
-  if (first)
-    lines.push(
-      cardText`To go back to the kept disks of one: ${commandText('recover', { vmid: first.vmid, target: node })}`,
-    );
-  const says = `when nobody needs these disks any more, delete them as root on ${node}.`;
-  const advice = { id: 'delete-kept-disks', says, needs: [node], shell: kept.flatMap(deletionLines) };
-  const title = cardText`Left to do after the outage: ${node} keeps old disks of ${guestList(guests, 3)}`;
-  const told = { node, summary: JSON.stringify([advice.shell, offers]) };
-  const key = `kept-disks/${node}`;
-  return { key, told, severity: 'warning', isQuiet: true, from: node, guests, ...worded(title, lines, advice), offers };
+/** Only the newest record of a guest tells of its present disks. */
+function isLacking(kept: JudgedKeptDisks, all: readonly JudgedKeptDisks[]): boolean {
+  if (!kept.guest || !kept.contents?.lacks) return false;
+  return all.find(({ aside }) => aside.vmid === kept.aside.vmid) === kept;
 }
 
-function keptLine(kept: KeptDisks, { limits }: DetectorWorld): CardText {
-  const until = timePart(kept.aside.until, limits.zone);
-  return cardText`${guestPart(guestOf(kept))}: its data until ${until}, in ${kept.volids.join(', ')}.`;
-}
-
-const goBackOffer = ({ vmid, type = 'lxc' }: GuestName, target: string): CommandOffer => ({
-  label: `Start ${vmid} from its kept disks`,
-  command: `${GUEST_NOUN[type]} recover`,
-  options: { vmid: String(vmid), target },
-});
-
-/**
- * A line stays in the chat after the guest has gone back to that disk, so each first looks at the config on its node.
- * Freeing a disk that is listed as unused would leave an entry that points at nothing.
- */
-function deletionLines({ aside: { vmid, type }, volids, unusedKeys }: KeptDisks): string[] {
-  const config = `/etc/pve/${type === 'lxc' ? 'lxc' : 'qemu-server'}/${vmid}.conf`;
-  return volids.map((volid) => {
-    const key = unusedKeys[volid];
-    if (!key) return `grep -qsF ${quoteForShell(volid)} ${config} || pvesm free ${quoteForShell(volid)}`;
-    return `grep -qxF ${quoteForShell(`${key}: ${volid}`)} ${config} && ${GUEST_TOOL[type]} set ${vmid} --delete ${key}`;
-  });
+function endOfLack(vmid: number, found: readonly JudgedKeptDisks[]): TroubleEnd | undefined {
+  const newest = found.find(({ aside }) => aside.vmid === vmid);
+  // A run is giving it other disks, and may yet be undone.
+  if (newest?.aside.isNumberHeld) return undefined;
+  const title = newest && !newest.guest ? `${vmid} no longer exists` : `${vmid} was started, or has other disks now`;
+  return { kind: 'guest-kept-off', ...endsAs(true), ...worded(title) };
 }

@@ -1,16 +1,39 @@
 import type { Observation } from '../../core/alerts/news.ts';
 import { MINUTE, toSeconds } from '../../core/basics/time-units.ts';
 import type { ClusterConnection } from '../../core/cluster/cluster.ts';
-import { findKeptDisks } from '../../core/old-disks/find-kept.ts';
+import {
+  type JudgedKeptDisks,
+  judgeKeptDisks,
+  mayFreeKeptDisks,
+  type OldDiskSources,
+} from '../../core/old-disks/read.ts';
 import type { Plan } from '../../core/plans/plan.ts';
-import type { KeptRecord } from '../../core/store/kept-records.ts';
-import { readRecentlySetAside, readSetAside, SET_ASIDE_RECORDS, setAsideKey } from '../../core/store/set-aside.ts';
+import { type KeptRecord, storedRecords } from '../../core/store/kept-records.ts';
+import {
+  readRecentlySetAside,
+  readSetAside,
+  SET_ASIDE_RECORDS,
+  type SetAside,
+  setAsideKey,
+} from '../../core/store/set-aside.ts';
+import { mapWithLimit } from '../../core/waiting/slices.ts';
 import { memoryOf } from '../all-detectors/detector-list.ts';
 import type { DetectorMemory } from '../all-detectors/index.ts';
-import { KEPT_DISKS_ENDPOINT, keptDisksDetector } from '../conditions/left-to-do.ts';
+import { openReboots } from '../all-detectors/system-list.ts';
+import { KEPT_DISKS_ENDPOINT, type KeptDisksAnswer, keptDisksDetector } from '../conditions/left-to-do.ts';
+import {
+  findRestoresByRoot,
+  findSwapsByRoot,
+  forgetNamesInUse,
+  recordConfigsKeptByRoot,
+  updateKeptContents,
+} from './kept-records-upkeep.ts';
 import type { PollerParts } from './poller-types.ts';
+import { listSurvivingDisks } from './surviving-disks.ts';
 
 const LIST_DISKS_EVERY = 5 * MINUTE;
+/** Their alert is posted five minutes after the boot, and people are adding the storages again. */
+const LIST_SURVIVORS_EVERY = 2 * MINUTE;
 
 /** By vmid, the time of the backup that a plan restores. */
 type BackupTimes = ReadonlyMap<number, number>;
@@ -33,6 +56,9 @@ export class SetAsidePoller {
   readonly #kept = { entries: async () => this.#entries ?? [] };
   /** The key is the run that has written a record. */
   #backupTimes = new Map<string, BackupTimes>();
+  /** By the task of a restore by root, when its kept config is to be looked for. */
+  #searchAt = new Map<string, number>();
+  #survivorsListedAt: number | undefined;
   #last: { readonly situation: string; readonly at: number } | undefined;
 
   constructor(connection: ClusterConnection, parts: PollerParts, see: (answer: Observation) => Promise<void>) {
@@ -72,22 +98,78 @@ export class SetAsidePoller {
   }
 
   /** Lists the disks at once when a record, its guest or its node has changed, and otherwise now and then. */
-  async pollKeptDisks(nodes: Readonly<Record<string, boolean>>, { cluster, parts, world }: DetectorMemory) {
+  async pollKeptDisks(nodes: Readonly<Record<string, boolean>>, memory: DetectorMemory) {
     if (!this.#entries) return;
+    const { cluster, parts, world } = memory;
     const { gone, open } = memoryOf(parts, keptDisksDetector);
     const all = await readSetAside(this.#kept, cluster);
+    const at = toSeconds(this.#parts.clock.now());
+    await this.#followRestoresByRoot(all, memory, at);
+    await this.#followVanishedGuests(memory, at);
     const records = all.filter((record) => !gone.includes(setAsideKey(record)));
     if (records.length === 0 && Object.keys(open).length === 0) return;
-    const at = toSeconds(this.#parts.clock.now());
     const situation = JSON.stringify(
-      records.map((record) => [record, nodes[record.node], world.guests[record.vmid]?.node]),
+      records.map((record) => {
+        const { node, status, hastate } = world.guests[record.vmid] ?? {};
+        return [record, nodes[record.node], node, status, hastate];
+      }),
     );
     if (situation === this.#last?.situation && Math.abs(at - this.#last.at) < LIST_DISKS_EVERY) return;
-    const found = await findKeptDisks(records, this.#connection.reader());
+    const sources = this.#sources(cluster);
+    const found = await updateKeptContents(await judgeKeptDisks(records, sources), sources, this.#parts);
+    for (const swap of findSwapsByRoot(found, this.#parts))
+      await recordConfigsKeptByRoot(swap, all, sources, this.#parts);
+    await forgetNamesInUse(found, this.#parts);
     // A node that has just returned needs a moment to list its storages.
     const isSettled = found.every(({ aside, isUnchecked }) => !isUnchecked || !nodes[aside.node]);
     this.#last = { situation, at: isSettled ? at : at - LIST_DISKS_EVERY + MINUTE };
-    const data = { found, keys: all.map(setAsideKey) };
+    const data: KeptDisksAnswer = {
+      found,
+      keys: all.map(setAsideKey),
+      freeingNodes: await this.#findFreeingNodes(found, cluster),
+      ignoredByHa: found
+        .filter(({ contents, guest }) => guest && contents?.isIgnoredByHa)
+        .map(({ aside }) => aside.vmid),
+    };
     await this.#see({ cluster, at, via: 'bascule', endpoint: KEPT_DISKS_ENDPOINT, status: 200, data });
+  }
+
+  #sources(cluster: string): OldDiskSources {
+    const { nodes, store } = this.#parts;
+    return { reader: this.#connection.reader(), kept: storedRecords(store), nodes: nodes?.get(cluster) };
+  }
+
+  /** The next poll finds the records that this writes. */
+  async #followRestoresByRoot(records: readonly SetAside[], memory: DetectorMemory, at: number): Promise<void> {
+    if (!this.#parts.nodes?.has(memory.cluster)) return;
+    const searchAt = new Map<string, number>();
+    for (const restore of findRestoresByRoot(memory, at)) {
+      let next = this.#searchAt.get(restore.upid) ?? at;
+      if (next <= at) {
+        const wasRead = await recordConfigsKeptByRoot(restore, records, this.#sources(memory.cluster), this.#parts);
+        next = wasRead ? Infinity : at + LIST_DISKS_EVERY;
+      }
+      searchAt.set(restore.upid, next);
+    }
+    this.#searchAt = searchAt;
+  }
+
+  async #followVanishedGuests({ parts, world }: DetectorMemory, at: number): Promise<void> {
+    const reboots = openReboots(parts);
+    if (!Object.values(reboots).some(({ vanished }) => vanished?.length)) {
+      delete world.survivingDisks;
+      return;
+    }
+    if (this.#survivorsListedAt !== undefined && Math.abs(at - this.#survivorsListedAt) < LIST_SURVIVORS_EVERY) return;
+    this.#survivorsListedAt = at;
+    world.survivingDisks = await listSurvivingDisks(reboots, this.#connection.reader());
+  }
+
+  async #findFreeingNodes(found: readonly JudgedKeptDisks[], cluster: string): Promise<readonly string[]> {
+    const program = this.#parts.nodes?.get(cluster);
+    const withDisks = found.filter(({ volids, isUnchecked }) => volids.length > 0 && !isUnchecked);
+    const names = [...new Set(withDisks.map(({ aside }) => aside.node))];
+    const answers = await mapWithLimit(names, (node) => mayFreeKeptDisks(node, program));
+    return names.filter((_, index) => answers[index]);
   }
 }

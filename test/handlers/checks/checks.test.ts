@@ -228,6 +228,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'deletes-kept-disks': 'destroy replace remove-disk',
   'kept-off': `start ${MOVES} recover create ${RESTORES} job-add job-run job-enable ${HA_STAYS} ha-remove rule-set
     rule-remove node-reboot node-shutdown node-return maintenance-on maintenance-off download`,
+  'lacking-guest': 'start onboot',
   leaver: 'give-access',
   'leaves-gateway': `${MOVES} recover restore restore-vm`,
   lock: EVERY,

@@ -1,17 +1,22 @@
 import { test } from 'vitest';
 import { deletesKeptDisksCheck } from '../../../handlers/checks/deletes-kept-disks.ts';
-import { around, disks, guest } from '../../support/commands/scenario.ts';
+import { all, answering, around, disks, guest } from '../../support/commands/scenario.ts';
 import { keeping, OLD_DISK, setAside } from '../../support/commands/set-aside.ts';
 import { expectFindings, NOTHING, note, type Row, risk } from './findings.ts';
 import { destroy, ROOT_DISK, removeDisk, replace, UNUSED_DISK } from './sample-changes.ts';
 
-const kept = (parts = {}) => around({ kept: keeping([setAside(parts)]) });
+const kept = (parts = {}, unsaved: string[] = []) =>
+  all(
+    around({ kept: keeping([setAside(parts)], 0, { since: 5, unsaved }) }),
+    answering({ disksOf: async () => [OLD_DISK, ROOT_DISK] }),
+  );
 const rescanned = disks(103, { rootfs: ROOT_DISK, unused0: UNUSED_DISK, unused1: OLD_DISK });
 const DELETED = [risk('deletes-lost-changes', 103, 'This deletes', OLD_DISK)];
 
 // biome-ignore format: this is a table
 test.each<Row>([
   ['a destroy names the old disk that a rescan has taken in', destroy(), DELETED, kept(), rescanned],
+  ['and calls one that no backup holds the only copy', destroy(), [risk('no-known-copy', 103, OLD_DISK, 'is the only copy')], kept({}, [OLD_DISK]), rescanned],
   ['so does the overwrite of a container', replace({ vmid: 103 }), DELETED, kept(), rescanned],
   ['the overwrite of a VM names it as staying', replace({ vmid: 103 }), [note(OLD_DISK, 'stays')], kept(), rescanned, guest(103, { type: 'qemu' })],
   ['the removal of that disk names it', removeDisk({ disk: 'unused1', volid: OLD_DISK }), DELETED, kept(), rescanned],

@@ -40,7 +40,7 @@ describe('storage space', () => {
       ['up to 20 GiB', 'Disks of 130, which no longer exists', 'unknown'],
       ['up to 8 GiB', 'Replica of 103 robotoff', ''],
     ]);
-    expect(card.code?.[0]).toContain('pvesm free local-zfs:subvol-130-disk-0');
+    expect(card.code?.[0]).not.toContain('subvol-130-disk-0');
     expect(card.code?.[0]).not.toContain('subvol-103');
     // A guest may have run from its copy until that node failed.
     expect(card.code?.[0]).toMatch(
@@ -258,7 +258,7 @@ test('a disk with a free number that a running guest uses is not offered for del
   const { volumes } = world.simulator.world;
   volumes.push({ ...volumes.find(({ vmid }) => vmid === 120)!, volid, vmid: 999 });
   await world.vera.says('storage space ovh4 local-zfs');
-  await world.vera.reads(`pvesm free ${volid}`);
+  await world.vera.reads(`${volid} may be the only copy`);
   world.guest(120)!.config['mp0'] = `${volid},mp=/data,size=2G`;
   await world.vera.says('storage space ovh4 local-zfs');
   const card = await world.vera.reads('used by 120 staging');

@@ -1,3 +1,6 @@
+import { KEPT_CONTENTS_RECORDS, type KeptContents } from '../../../src/core/old-disks/contents.ts';
+import { judgeOldDisk } from '../../../src/core/old-disks/judge.ts';
+import type { JudgedKeptDisks } from '../../../src/core/old-disks/read.ts';
 import type { KeptRecords } from '../../../src/core/store/kept-records.ts';
 import { SET_ASIDE_RECORDS, type SetAside, setAsideKey } from '../../../src/core/store/set-aside.ts';
 
@@ -10,8 +13,21 @@ export const setAside = (parts: Partial<SetAside> = {}): SetAside => ({
   ...parts,
 });
 
-/** `at` is when they were written. */
-export function keeping(records: readonly SetAside[], at = Date.now()): KeptRecords {
+/** `at` is when they were written. Each has the same `contents`. */
+export function keeping(records: readonly SetAside[], at = Date.now(), contents?: KeptContents): KeptRecords {
   const all = records.map((value) => ({ shelf: SET_ASIDE_RECORDS, key: setAsideKey(value), value, run: 'r-0', at }));
-  return { entries: async (shelf) => (shelf === SET_ASIDE_RECORDS ? all : []), entry: async () => undefined };
+  const ofContents = contents ? all.map((one) => ({ ...one, shelf: KEPT_CONTENTS_RECORDS, value: contents })) : [];
+  return {
+    entries: async (shelf) => [...all, ...ofContents].filter((one) => one.shelf === shelf),
+    entry: async () => undefined,
+  };
+}
+
+/** The judge's word on that record: the guest runs on ovh1, and only the disk has its last hours. */
+export function judgedKept(parts: Partial<JudgedKeptDisks> = {}): JudgedKeptDisks {
+  const { aside = setAside(), volids = [OLD_DISK], contents = { since: aside.until - 3600, unsaved: [] } } = parts;
+  const { vmid, type, name } = aside;
+  const guest = { vmid, type, name, node: 'ovh1', status: 'running', tags: [], template: false } as const;
+  const disks = volids.map((volid) => judgeOldDisk({ volid, aside, contents, otherCopy: 'guest' }));
+  return { aside, volids, unusedKeys: {}, contents, isRecorded: true, guest, disks, ...parts };
 }

@@ -9,7 +9,7 @@ export const danger: Danger = {
     const volid = change.kind === 'remove-disk' ? change.volid : `local-zfs:subvol-${vmid}-disk-7`;
     const unused = { key: 'unused7', storage: 'local-zfs', volid, replicate: true };
     if (change.kind !== 'remove-disk') Object.assign(guest, { volumes: [...volumes, unused] });
-    return { kept: keeping([setAside({ vmid, volumes: [volid] })]) };
+    return { kept: keeping([setAside({ vmid, node: guest.node, volumes: [volid] })]) };
   },
   said: /kept since the guest’s recovery/,
 };

@@ -144,7 +144,7 @@ test('going back counts as a shutdown and a restore, and is refused under HA and
   await returnPve2(world);
   const update = behaveAsReleased(world.simulator.nodeProgram('pve1'));
   await world.oscar.says('recover 102 target:pve2');
-  await world.oscar.reads('VM 102 guest102 did not go back', 'bascule node update');
+  await world.oscar.reads('too old for this', 'bascule node update');
   update();
   cluster.state.ha.resources.set('ct:101', { sid: 'ct:101', type: 'ct', state: 'started' });
   await world.oscar.says('recover 101 target:pve2');

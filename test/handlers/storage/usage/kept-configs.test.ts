@@ -26,6 +26,10 @@ function cardFor(volid: string, { nodes, isShared, isAlone }: Site = {}) {
   const world = fourNodes();
   const vmid = Number(/-(\d+)-/.exec(volid)?.[1]);
   world.contents = { 'ovh3/local-zfs': [{ volid, content: 'images', vmid, size: GIB, at: 0, protected: false }] };
+  const root = { who: 'root@pam', user: 'root@pam' };
+  world.tasks = [
+    { upid: 'UPID:', node: 'ovh3', start: 1_795_000_000, type: 'qmdestroy', id: '130', exit: 'OK', ...root },
+  ];
   world.disksOn = { 117: ['ovh2', 'ovh3'] };
   if (isShared) world.storages['ovh3'] = world.storages['ovh3']!.map((one) => ({ ...one, shared: true }));
   if (isAlone) Object.assign(world, { nodes: world.nodes.filter(({ name }) => name === 'ovh3'), guests: [] });

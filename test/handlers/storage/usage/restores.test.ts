@@ -65,18 +65,21 @@ test.each<[string, StoredVolume, Site, string]>([
   ['a replica from after the restore is only a replica', COPY, replicated(1), 'yes'],
   ['the disk of a guest that was never restored could go', STRAY, { tasks: [task('qmcreate', 200), task('vzrestore', 117)] }, 'yes'],
   ['so could its old copy', COPY, {}, 'yes'],
-  ['and the disk of a restored guest that no longer exists', GONE, restored, 'yes'],
+  ['and the disk of a guest that was destroyed', GONE, { tasks: [task('qmdestroy', 130)] }, 'yes'],
+  ['a number that is merely free proves nothing', GONE, restored, 'unknown'],
 ])('%s', async (_, volume, site, couldGo) => {
   const { table, lines, code } = await look([volume], site);
   expect(table?.rows.map((row) => row[2])).toEqual([couldGo]);
   expect(String(lines).includes('consider deleting')).toBe(couldGo === 'yes');
-  expect(String(code)).toContain(`pvesm free ${volume.volid}`);
+  // After a restore that a task shows, the disk may be the only copy.
+  const isSpared = couldGo === 'unknown' && site.tasks !== undefined;
+  expect(String(code).includes(`pvesm free ${volume.volid}`)).toBe(!isSpared);
 });
 
 test('the card says when the guest was restored, and blames no failed move', async () => {
   const { lines, code } = await look([COPY], restored);
   expect(String(lines)).toContain('117 wiki was restored from a backup on Sun 12:02');
-  expect(String(code)).toContain('# may hold the newest data of 117');
+  expect([String(lines).includes('may be the only copy'), code]).toEqual([true, undefined]);
   expect(String(code)).not.toContain('failed move');
 });
 
@@ -92,10 +95,12 @@ test('the tasks of each node are read once, and only for a disk that would be of
     await look(disks, { change: (world) => Object.defineProperty(world, 'tasks', tasks) });
     return count;
   };
-  expect([await reads([STRAY, COPY]), await reads([GONE, disk('subvol-103-disk-0')])]).toEqual([4, 0]);
+  expect([await reads([STRAY, COPY]), await reads([disk('subvol-103-disk-0')])]).toEqual([4, 0]);
 });
 
 test('each of several disks in one row shows its own size and date', async () => {
-  const { code } = await look([GONE, disk('vm-130-disk-7', { size: 50 * GIB, at: ago(DAY) })]);
+  const { code } = await look([GONE, disk('vm-130-disk-7', { size: 50 * GIB, at: ago(DAY) })], {
+    tasks: [task('qmdestroy', 130)],
+  });
   expect(code?.[0]).toMatch(/disk-1 +# 1(\.0)? GiB\n.*disk-7 +# 50 GiB, dated Sat 14:02$/);
 });

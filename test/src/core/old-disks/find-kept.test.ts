@@ -22,6 +22,7 @@ const lastSync = (at: number) =>
   answering({ replicationState: async () => [{ id: '103-0', ...copiedAt(at) } as never] });
 const KEPT = { volids: [OLD_DISK], unusedKeys: {} };
 const GONE = { volids: [], unusedKeys: {} };
+const IN_USE = { ...GONE, inUse: [OLD_DISK] };
 const UNCHECKED = { ...KEPT, isUnchecked: true };
 
 const find = (given: Given[], records = [setAside()]) =>
@@ -33,9 +34,9 @@ test.each<[string, object, ...Given[]]>([
   ['and after the guest has moved home beside it', KEPT, atHome, disks(103, { rootfs: NEW_DISK })],
   ['and when a rescan has listed it as unused', { ...KEPT, unusedKeys: { [OLD_DISK]: 'unused0' } }, atHome, disks(103, { rootfs: NEW_DISK, unused0: OLD_DISK })],
   ['a disk that is not listed is gone', GONE, listing()],
-  ['a disk of that name on which the guest runs at home is another one', GONE, atHome, disks(103, { rootfs: OLD_DISK })],
-  ['so is one on shared storage, wherever the guest runs', GONE, storage('local-zfs', { shared: true }), disks(103, { rootfs: OLD_DISK })],
-  ['so is a replica that has been sent there since', GONE, itsJob({ target: 'ovh2' }), lastSync(5), disks(103, { rootfs: OLD_DISK })],
+  ['a disk of that name on which the guest runs at home is another one', IN_USE, atHome, disks(103, { rootfs: OLD_DISK })],
+  ['so is one on shared storage, wherever the guest runs', IN_USE, storage('local-zfs', { shared: true }), disks(103, { rootfs: OLD_DISK })],
+  ['so is a replica that has been sent there since', IN_USE, itsJob({ target: 'ovh2' }), lastSync(5), disks(103, { rootfs: OLD_DISK })],
   ['a job that has not run has replaced nothing', KEPT, itsJob({ target: 'ovh2' }), lastSync(0), disks(103, { rootfs: OLD_DISK })],
   ['nothing is known while its node is off', UNCHECKED, off('ovh2'), listing()],
   ['nor while its storage is inactive', UNCHECKED, storage('local-zfs', { active: false }), listing()],

@@ -1,0 +1,42 @@
+import type { Guest } from '../../../src/core/cluster/cluster.ts';
+import type { ReadContext } from '../../../src/core/commands/command.ts';
+import { findKeptDisks } from '../../../src/core/old-disks/find-kept.ts';
+import { isSameVolume } from '../../../src/core/pve/volume-use.ts';
+import { readSetAside } from '../../../src/core/store/set-aside.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { findNewerData } from '../../replication/safeguards/newer-data.ts';
+
+/** After a recovery, the returned node has the changes that the guest has lost: on kept disks, or on an unrenewed replica. */
+
+export interface OldDisksOnNode {
+  readonly node: string;
+  /** The guest ran on them until then, in epoch seconds. It is 0 if that is unknown. */
+  readonly until: number;
+  /** Whether `from:NODE:live` reads that volume there. */
+  has(volid: string): boolean;
+}
+
+/** Lists the other nodes that are up and have old disks of the guest. A node that is off is not asked. */
+export async function findOldDisksElsewhere(
+  guest: Guest,
+  { reader, kept }: Pick<ReadContext, 'reader' | 'kept'>,
+): Promise<readonly OldDisksOnNode[]> {
+  const others = (await reader.nodes()).filter(({ name, online }) => online && name !== guest.node);
+  const isUp = (node: string) => others.some(({ name }) => name === node);
+  const records = (await readSetAside(kept, reader.name)).filter(({ vmid, node }) => vmid === guest.vmid && isUp(node));
+  const [keptDisks, newer] = await Promise.all([
+    findKeptDisks(records, reader),
+    attempt(() => findNewerData(guest, reader)),
+  ]);
+  const ofRecords = keptDisks
+    .filter(({ volids }) => volids.length > 0)
+    .map(({ aside: { node, until }, volids }) => ({
+      node,
+      until,
+      has: (volid: string) => volids.some((one) => isSameVolume(one, volid)),
+    }));
+  const ofJobs = (answerOf(newer) ?? [])
+    .filter(({ node }) => isUp(node))
+    .map(({ node }) => ({ node, until: 0, has: () => true }));
+  return [...ofRecords, ...ofJobs];
+}

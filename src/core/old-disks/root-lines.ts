@@ -1,0 +1,34 @@
+import { toMs } from '../basics/time-units.ts';
+import { GUEST_TOOL } from '../pve/type-words.ts';
+import { formatDateAndTime } from '../text/format.ts';
+import { quoteForShell } from '../text/shell-word.ts';
+import type { KeptDisks } from './find-kept.ts';
+import type { OldDisk } from './judge.ts';
+
+/**
+ * What root types on their node to delete kept disks. A line stays in the chat after the guest has gone back to that disk,
+ * so each first looks at the config on its node. It may be pasted without its card, so it says what it deletes.
+ */
+export function freeKeptDiskLines(
+  { aside: { vmid, type }, unusedKeys }: KeptDisks,
+  disks: readonly OldDisk[],
+  zone: string,
+): readonly string[] {
+  const config = `/etc/pve/${type === 'lxc' ? 'lxc' : 'qemu-server'}/${vmid}.conf`;
+  return disks.map((disk) => {
+    const { volid } = disk;
+    const key = unusedKeys[volid];
+    // Freeing a disk that is listed as unused would leave an entry that points at nothing.
+    const line = key
+      ? `grep -qxF ${quoteForShell(`${key}: ${volid}`)} ${config} && ${GUEST_TOOL[type]} set ${vmid} --delete ${key}`
+      : `grep -qsF ${quoteForShell(volid)} ${config} || pvesm free ${quoteForShell(volid)}`;
+    return `${line}   # ${nameLoss(disk, zone)}`;
+  });
+}
+
+function nameLoss({ holds, until }: OldDisk, zone: string): string {
+  if (holds.kind === 'only-copy') return 'the only copy';
+  if (holds.kind !== 'last-hours' || until === undefined) return 'may be the only copy';
+  const time = (at: number) => formatDateAndTime(toMs(at), zone);
+  return `only it has the changes from ${holds.since === undefined ? 'the backup' : time(holds.since)} until ${time(until)}`;
+}

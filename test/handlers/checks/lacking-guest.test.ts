@@ -1,0 +1,18 @@
+import { test } from 'vitest';
+import { lackingGuestCheck } from '../../../handlers/checks/lacking-guest.ts';
+import { around, guest } from '../../support/commands/scenario.ts';
+import { keeping, setAside } from '../../support/commands/set-aside.ts';
+import { expectFindings, NOTHING, type Row, risk } from './findings.ts';
+import { start } from './sample-changes.ts';
+
+const lacking = (aside = {}, lack: object = { lacks: ['mp0 /srv'] }) =>
+  around({ kept: keeping([setAside(aside)], 0, { unsaved: [], ...lack }) });
+const stopped = guest(103, { status: 'stopped' });
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['a start names what the guest was restored without', start({ vmid: 103 }), [risk('not-in-backup', 103, 'mp0 /srv')], lacking(), stopped],
+  ['a guest that lacks nothing starts unwarned', start({ vmid: 103 }), NOTHING, lacking({}, {}), stopped],
+  ['so does another with its number', start({ vmid: 103 }), NOTHING, lacking({ name: 'other' }), stopped],
+  ['and one that runs already', start({ vmid: 103 }), NOTHING, lacking()],
+])('%s', (_, ...row) => expectFindings(lackingGuestCheck, ...row));

@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+import { worded } from '../../../../src/core/alerts/advice.ts';
+import type { News } from '../../../../src/core/alerts/news.ts';
+import { groupNews } from '../../../../src/incidents/grouping/grouping.ts';
+
+const lost = (at: number, ...down: number[]) =>
+  ({
+    ...{ cluster: 'off', kind: 'node-lost', incident: 'node/ovh2', phase: 'opens', severity: 'critical', at },
+    ...worded('Node UNREACHABLE: ovh2'),
+    facts: { stillDown: down.map((vmid) => ({ vmid })) },
+  }) as News;
+
+test.each<[string, News, unknown[]]>([
+  ['with other facts replace the stored ones', lost(20), [{ news: [{ facts: { stillDown: [] } }] }]],
+  ['with the same facts change nothing', lost(20, 103), []],
+  ['that are older change nothing', lost(5), []],
+])('news in the same words %s, and are not posted', (_, news, changed) => {
+  const grouped = groupNews(groupNews([], [lost(10, 103)], 10_000).changed, [news], 20_000);
+  expect(grouped.changed).toMatchObject(changed);
+  expect([...grouped.newsById.values()].flat()).toEqual([]);
+});
