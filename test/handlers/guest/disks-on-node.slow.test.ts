@@ -176,3 +176,17 @@ test('Proxmox VE 8 renames the drive, so there the move is only warned of', asyn
   site.addVolume(102, 'cloudinit', 'pve1');
   await site.answers('vm migrate 102 pve1', 'Approval needed', 'may fail or rename the drive');
 });
+
+test('an old cloud-init drive stops neither an update nor a drain, which deletes it', async () => {
+  const { world, answers, ...site } = await openSite();
+  site.giveCloudInit(101);
+  await site.failOver([101], { disable: false });
+  await site.pve2Returns();
+  await site.passes(900, 5);
+  await answers('node update pve1', 'Approve');
+  expect((await world.request()).plan.steps.map(({ name }) => name).join()).toMatch(/cloud-init-101-pve2.*move-101/);
+  await world.alice.cancels();
+  await answers('node drain pve1 down:yes', 'drain node pve1');
+  await site.approve('drain node pve1');
+  expect(world.guest(101)).toMatchObject({ node: 'pve2', running: true });
+}, 120_000);

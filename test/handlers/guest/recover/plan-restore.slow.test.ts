@@ -3,6 +3,7 @@ import { SITE_WORLDS } from '../../../../adapters/simulator/cluster/site-worlds.
 import type { GuestSpec } from '../../../../adapters/simulator/cluster/types.ts';
 import { HOUR, toSeconds } from '../../../../src/core/basics/time-units.ts';
 import type { World, WorldOptions } from '../../../support/fakes/bot-world.ts';
+import { letTimePass } from '../../../support/fakes/small-site.ts';
 import { behaveAsReleased } from '../../../support/released-program.ts';
 import { openTempFolder } from '../../../support/temp-folder.ts';
 import { endOfRun, losePve2, openPair, runningOn, SAW, starts, vm } from './failed-node.ts';
@@ -152,6 +153,13 @@ test('a failed restore is undone by the swap, and its card offers the backup bef
   expect(await endOfRun(world)).toBe('failed');
   expect(await world.oscar.reads('Restore FAILED: 102 guest102', 'belongs to pve2 as before')).not.toContain('destroy');
   expect(world.guest(102)?.node).toBe('pve2');
+  // Proxmox now lists the restore's blank guest, as stopped and without its name.
+  await letTimePass(world, 2);
+  await world.oscar.says(`recover pve2 ${SAW}`);
+  await expect.poll(async () => (await world.request()).state).toBe('waiting');
+  expect((await world.request()).plan.title).toContain('VM 102 guest102');
+  await world.oscar.cancels();
+  await world.becomes('withdrawn');
   await world.oscar.fills('Older backup of 102', { seen: 'it is still dark' });
   await world.nina.reads('1 d 5 h ago');
   await world.nina.clicks('Approve');
