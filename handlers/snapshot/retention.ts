@@ -15,7 +15,7 @@ import { type DisksOnNode, readDisksOnNode } from '../guest/disks-on-node.ts';
 import { readSnapshotStorages } from '../guest/snapshots.ts';
 import { defineOption, quoteTyped } from '../options/define.ts';
 import { guestOption, optional } from '../options/index.ts';
-import { explainImpossibleSnapshot } from './impossible.ts';
+import { explainImpossibleSnapshot } from './on-node/impossible.ts';
 import { planSnapshotDeletion } from './on-node/missing-snapshots.ts';
 import {
   findSnapshotWork,

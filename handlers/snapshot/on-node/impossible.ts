@@ -1,8 +1,8 @@
-import type { GuestDetail, Storage } from '../../src/core/cluster/cluster.ts';
-import { lacksOwnSnapshots } from '../../src/core/pve/disk-formats.ts';
-import { isAttachedDisk } from '../../src/core/pve/volumes.ts';
-import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
-import { volumesNotBackedUp } from '../guest/backups.ts';
+import type { GuestDetail, Storage } from '../../../src/core/cluster/cluster.ts';
+import { lacksOwnSnapshots } from '../../../src/core/pve/disk-formats.ts';
+import { isAttachedDisk } from '../../../src/core/pve/volumes.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { volumesNotBackedUp } from '../../guest/backups.ts';
 
 /** Bind mounts and disks on directories are the usual reasons. Proxmox does not say which one it is. */
 export function explainImpossibleSnapshot(

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { explainImpossibleSnapshot } from '../../../handlers/snapshot/impossible.ts';
-import type { Storage } from '../../../src/core/cluster/cluster.ts';
-import { parseVolume } from '../../../src/core/pve/guest-config.ts';
-import { cardTextAsString } from '../../../src/core/text/card-text.ts';
+import { explainImpossibleSnapshot } from '../../../../handlers/snapshot/on-node/impossible.ts';
+import type { Storage } from '../../../../src/core/cluster/cluster.ts';
+import { parseVolume } from '../../../../src/core/pve/guest-config.ts';
+import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 
 const STORAGES = [
   { id: 'share', type: 'nfs' },
