@@ -43,6 +43,7 @@ import { withLinkToNamedGuest } from './refusals/guest-link.ts';
 import { EventLoopQueue, type RateLimitKind, RateLimits } from './refusals/rate-limits.ts';
 import { deliveryId, refusalRecord } from './refusals/refusals.ts';
 import { chooseCluster } from './targets/choose-cluster.ts';
+import { crossesClusters } from './targets/crossing-button.ts';
 
 export interface ChatReceiverParts extends ChatParts {
   readonly notices: Pick<Notices, 'stillShows'>;
@@ -144,7 +145,8 @@ export class ChatReceiver implements ChatListener {
       asker = person;
       meaning = await this.#forms.meaningOf(click);
       if ('command' in meaning) {
-        about = meaning.offer?.cluster;
+        // Nobody knows yet whether this person may see the cluster of a crossing button.
+        about = crossesClusters(meaning.offer) ? undefined : meaning.offer?.cluster;
         // A corrected command comes from no offer.
         return this.#runButtonCommand(click, meaning, person, doubt, (cluster) => {
           about ??= cluster;
@@ -218,7 +220,7 @@ export class ChatReceiver implements ChatListener {
     const parsed = parseStructuredCommand(command, options, registry, root);
     const ask: IncomingCommand = { delivery, actor, place, input: { command, options }, reply };
     const cameAtMs = performance.now();
-    const meant = await this.#chooseCluster(parsed, person, ask);
+    const meant = await this.#chooseCluster(parsed, person, ask, crossesClusters(offer));
     const about = parsed.command.needsCluster === false ? undefined : meant.cluster;
     onCluster(about);
     const offeredBy = offer && ownerOfOffer(offer);
@@ -389,9 +391,9 @@ export class ChatReceiver implements ChatListener {
   }
 
   /** The question which cluster is meant has a button for each. */
-  async #chooseCluster(parsed: ParsedCommand, person: Person, ask: IncomingCommand) {
+  async #chooseCluster(parsed: ParsedCommand, person: Person, ask: IncomingCommand, isCrossing = false) {
     try {
-      return { parsed, ...(await chooseCluster(parsed, { person, place: ask.place }, this.#parts)) };
+      return { parsed, ...(await chooseCluster(parsed, { person, place: ask.place, isCrossing }, this.#parts)) };
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       const buttons = await storeOfferButtons(error.offers, { ask, cluster: undefined }, this.#parts);

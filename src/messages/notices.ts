@@ -1,9 +1,11 @@
 import { createHash } from 'node:crypto';
+import { CLUSTER_OPTION } from '../commands/registry.ts';
 import type { Config } from '../config/schema.ts';
 import { applyOrdersToCard, type NodeOrders } from '../core/alerts/keep-off.ts';
 import { HOUR, toMs } from '../core/basics/time-units.ts';
 import type { Card, CardButton, CommandOffer } from '../core/chat/card.ts';
 import type { Clock } from '../core/clock.ts';
+import { ALL_CLUSTERS } from '../core/commands/command.ts';
 import type { Notice } from '../core/commands/schedule.ts';
 import { redactHiddenGuestsInJson } from '../core/people/guest-visibility.ts';
 import { canonicalJson } from '../core/plans/plan.ts';
@@ -98,7 +100,10 @@ const ANSWER_BUTTONS_LIFE_MS = toMs(HOUR);
 export const isFreshAnswer = ({ at, notice }: StoredOffer, now: number): boolean =>
   notice.startsWith(ANSWER_NOTICE_PREFIX) && now - at < ANSWER_BUTTONS_LIFE_MS;
 
-/** The same button of the same notice always gets the same reference, so that a restart stores no second one. */
+/**
+ * The same button of the same notice always gets the same reference, so that a restart stores no second one. It acts in
+ * the cluster of its card, unless it names another.
+ */
 export function storedOffer(
   cluster: string,
   notice: string,
@@ -107,5 +112,6 @@ export function storedOffer(
   const hash = createHash('sha256')
     .update(canonicalJson([cluster, notice, command, options]))
     .digest('hex');
-  return { ref: `offer.${hash.slice(0, 20)}`, notice, cluster, command, options };
+  const named = options[CLUSTER_OPTION] === ALL_CLUSTERS ? undefined : options[CLUSTER_OPTION];
+  return { ref: `offer.${hash.slice(0, 20)}`, notice, cluster: named ?? cluster, command, options };
 }

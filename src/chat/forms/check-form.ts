@@ -2,14 +2,14 @@ import { labelOfOption } from '../../commands/form-fields.ts';
 import { isGuestOption } from '../../commands/option-kinds.ts';
 import { checkOptions, type ParsedCommand, parseStructuredCommand } from '../../commands/parse.ts';
 import { fixSetTime } from '../../commands/set-time.ts';
-import type { ChatPlace, FieldErrors } from '../../core/chat/chat.ts';
+import type { FieldErrors } from '../../core/chat/chat.ts';
 import { type Command, shownCommandName } from '../../core/commands/command.ts';
 import { Failed, type Failure, type FailureKind, plainFailure } from '../../core/failure.ts';
-import type { Person } from '../../core/people/person.ts';
 import { commandPrefixAt } from '../../requests/planning.ts';
 import type { ChatParts } from '../dependencies.ts';
 import type { HandlerContexts } from '../dispatch/handler-contexts.ts';
 import { chooseCluster } from '../targets/choose-cluster.ts';
+import type { Asker } from '../targets/cluster-contents.ts';
 import { toLongForm } from '../targets/long-form.ts';
 
 export interface FilledCommand {
@@ -28,7 +28,7 @@ const MAX_ERROR_LENGTH = 250;
  */
 export async function checkCommandForm(
   { command, options }: FilledCommand,
-  { person, place }: { readonly person: Person; readonly place: ChatPlace },
+  { person, place, isCrossing }: Asker,
   parts: ChatParts,
   contexts: HandlerContexts,
 ): Promise<FieldErrors> {
@@ -36,7 +36,7 @@ export async function checkCommandForm(
   const parsed = parseStructuredCommand(command, options, parts.registry, root);
   try {
     checkOptions(parsed, root);
-    const { cluster, parsed: meant = parsed } = await chooseCluster(parsed, { person, place }, parts);
+    const { cluster, parsed: meant = parsed } = await chooseCluster(parsed, { person, place, isCrossing }, parts);
     const long = await toLongForm(meant, { person, place, cluster }, parts, contexts);
     // Refusals are audited, so the command itself has to run into them.
     if (!('plan' in long.command) || !cluster || !contexts.mayRun(long.command, person, place, cluster)) return {};

@@ -22,6 +22,7 @@ import type { Completer } from '../completion/complete.ts';
 import type { ChatParts } from '../dependencies.ts';
 import type { HandlerContexts } from '../dispatch/handler-contexts.ts';
 import { clusterOfChannel, onlyClusterName } from '../targets/choose-cluster.ts';
+import { crossesClusters } from '../targets/crossing-button.ts';
 import { canBeCorrected, checkCommandForm, type FilledCommand, fieldErrorsOf } from './check-form.ts';
 import { applyCorrections, correctionForm, FormDrafts } from './drafts.ts';
 import { withPickers, withTextFields } from './field-inputs.ts';
@@ -166,7 +167,8 @@ export class ChatForms {
       return checkButtonForm({ actor, place, ref: meaning.ref }, meaning.answers ?? {}, this.#parts);
     const { person, doubt } = await this.#parts.people.identify(actor);
     if (doubt) return {};
-    return checkCommandForm(meaning, { person, place }, this.#parts, this.#contexts);
+    const isCrossing = 'offer' in meaning && crossesClusters(meaning.offer);
+    return checkCommandForm(meaning, { person, place, isCrossing }, this.#parts, this.#contexts);
   }
 
   /** Returns the ref of a button with which this person sends the line. If it has empty values, a form asks for them. */

@@ -94,7 +94,17 @@ function clusterToHoldRequest(
   return ofChannel ?? allowed.find((name) => !parts.memories.isSilent(name)) ?? allowed[0] ?? candidates[0];
 }
 
-function checkNamedCluster(named: string, { command }: ParsedCommand, { person, place }: Asker, parts: ChatParts) {
+function checkNamedCluster(named: string, { command }: ParsedCommand, asker: Asker, parts: ChatParts) {
+  const { isCrossing, person, place } = asker;
+  if (isCrossing) {
+    if (parts.planning.visibleClusters(person, place).includes(named)) return named;
+    // Its label need not have named the cluster.
+    fail('forbidden', {
+      what: `${shownCommandName(command)} ${WAS_NOT_RUN}`,
+      why: 'The button is for a cluster that you may not see here',
+      next: 'ask an admin to press it',
+    });
+  }
   if (!parts.clusters.has(named)) {
     fail('not-found', {
       what: `${shownCommandName(command)} ${WAS_NOT_RUN}: no cluster ${named}`,

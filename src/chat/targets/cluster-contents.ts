@@ -13,6 +13,8 @@ import { viewerOf } from '../dispatch/viewer.ts';
 export interface Asker {
   readonly person: Person;
   readonly place: ChatPlace;
+  /** They have pressed a button that works in the channel of another cluster. */
+  readonly isCrossing?: boolean;
 }
 
 /** The guests and nodes of a cluster that one person may see. */

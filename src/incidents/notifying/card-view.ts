@@ -88,8 +88,9 @@ export async function isOfferOnAlert(
   { cluster, notice, ref }: StoredOffer,
 ): Promise<boolean> {
   const id = notice.slice(incidentKeyPrefix('').length);
-  const incident = (await store.incident(id)) ?? { id };
-  for (const { place } of clusterAlertRoutes(config, cluster)) {
+  const incident = (await store.incident(id)) ?? { id, cluster };
+  // The button may act in another cluster than that of its alert.
+  for (const { place } of clusterAlertRoutes(config, incident.cluster)) {
     const reminderKeys = [1, 2, 3].map((number) => reminderKey(incident, place, number));
     for (const key of [alertCardKey(incident, place), ...reminderKeys]) {
       const message = await store.message(key);

@@ -35,7 +35,7 @@ export function troubleOfPairs(pairs: Pairs, cluster: string): Trouble<ToldPairs
   const guests = pairs.map(({ guest }) => guest);
   const vmids = guests.map(({ vmid }) => vmid);
   const nodes = [...new Set(pairs.map(({ otherNode }) => otherNode))].join(', ');
-  const offers = staleTwinOffers(pairs, cluster);
+  const offersHere = staleTwinOffers(pairs, 'here', cluster);
   return {
     key: `${twinsAlertKey(otherCluster)}${wasFoundRunning ? '/found' : ''}`,
     told: { otherCluster, vmids, verdicts: pairs.map(({ stale, isUnseen }) => `${stale} ${isUnseen}`).join() },
@@ -43,11 +43,11 @@ export function troubleOfPairs(pairs: Pairs, cluster: string): Trouble<ToldPairs
     guests,
     parts: vmids.map(String),
     ...wordPairs(pairs, cluster, 'another cluster', 'the other cluster'),
-    offers,
+    offers: offersHere,
     namingOtherCluster: {
       cluster: otherCluster,
       ...wordPairs(pairs, cluster, `${otherCluster} (${nodes})`, otherCluster),
-      offers,
+      offers: [...offersHere, ...staleTwinOffers(pairs, 'there', otherCluster)],
     },
   };
 }
@@ -80,15 +80,18 @@ function wordPairs(pairs: Pairs, cluster: string, introduced: string, other: str
   return worded(title, lines, { id: 'stop-one', says, needs: [] });
 }
 
-/** A button acts in the cluster of its alert, whatever its options say. So the other cluster's copies get none. */
-function staleTwinOffers(pairs: Pairs, cluster: string): CommandOffer[] {
+/**
+ * Where nobody knows which twin is stale, each cluster gets a button, and people choose. A button that names its cluster
+ * works in the channel of the other.
+ */
+function staleTwinOffers(pairs: Pairs, place: StaleTwin, cluster: string): CommandOffer[] {
   const offerFor = (stale: RunningPair['stale'], label: string, style?: 'primary'): CommandOffer[] => {
     const vmids = pairs.filter((pair) => pair.stale === stale).map(({ guest }) => guest.vmid);
-    const options = { vmid: vmids.slice(0, MAX_GUESTS_PER_REQUEST).join() };
+    const options = { vmid: vmids.slice(0, MAX_GUESTS_PER_REQUEST).join(), cluster };
     return vmids.length > 0 ? [{ label, style, command: 'shutdown', options, plansSlowly: true }] : [];
   };
   return [
-    ...offerFor('here', `Shut down the stale copies in ${cluster}`, 'primary'),
+    ...offerFor(place, `Shut down the stale copies in ${cluster}`, 'primary'),
     ...offerFor(undefined, `Shut down the copies in ${cluster}`),
   ];
 }

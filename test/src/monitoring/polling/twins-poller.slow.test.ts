@@ -39,6 +39,21 @@ test('a host that boots beside its spare is paged at once, and the button shuts 
   expect(request?.plan.risks.map(({ code }) => code)).toContain('runs-twice');
 });
 
+test('a button for the other cluster acts there from the channel of this one, where a typed line is refused', async () => {
+  const world = await openSpareWorld({
+    cluster: (name) => (name === 'prod' ? { channels: [OPS] } : {}),
+    before: async (site) => {
+      await site.restoresInProxmox('spare', 101);
+      await site.clustersLive(60_000);
+    },
+  });
+
+  expect((await world.types('shutdown 101 cluster:spare')).text).toContain('wrong channel');
+  await world.carriesOut(await world.presses('Shut down the copies in spare'));
+
+  expect([world.guest('prod', 101)?.running, world.guest('spare', 101)?.running === true]).toEqual([true, false]);
+});
+
 test('a pair that runs at the first look calls nobody, and stays accepted when the bot and both guests restart', async () => {
   const world = await openSpareWorld({
     before: async (site) => {

@@ -11,12 +11,12 @@ const pair = (vmid: number, more: Partial<RunningPair> = {}): RunningPair => ({
   ...more,
 });
 
-test('each button has only the copies that are or may be stale in its own cluster, and the other cluster is named apart', () => {
+test('each button has only the copies that are or may be stale there, and the other cluster is named apart', () => {
   const pairs = [pair(101, { stale: 'here' }), pair(102, { stale: 'there' }), pair(103)] as const;
   const { namingOtherCluster, told: _, ...nameless } = troubleOfPairs(pairs, 'prod');
 
   const targets = namingOtherCluster?.offers.map(({ options }) => `${options['vmid']} ${options['cluster'] ?? 'prod'}`);
-  expect(targets).toEqual(['101 prod', '103 prod']);
+  expect(targets).toEqual(['101 prod', '103 prod', '102 spare', '103 spare']);
   expect(namingOtherCluster?.text).toMatch(/Stale in prod: 101.*Stale in spare: 102.*Which copy.*103/s);
   expect(JSON.stringify(nameless)).not.toMatch(/spare|virt2/);
   expect(nameless.severity).toBe('critical');
