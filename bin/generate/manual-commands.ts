@@ -103,8 +103,8 @@ function entrySection(entry: Entry, common: CommonOptions): string {
   if (shared.length > 0) parts.push(`Takes ${shared.map(labelOf).join(', ')}.`);
   const rows = own.map((option) => [labelOf(option), option.says]);
   if (rows.length > 0) parts.push(markdownTable(OPTION_HEADINGS, rows));
-  const spellings = withoutVariants(entry.flatMap(otherSpellings)).map((text) => `\`${text}\``);
-  if (spellings.length > 0) parts.push(`Also understood: ${spellings.join(', ')}.`);
+  // Policies, scripts and old audit records may still have the name from an earlier release.
+  if (first.shownAs !== undefined) parts.push(`Also called \`${first.name}\`.`);
   return parts.join('\n\n');
 }
 
@@ -133,26 +133,4 @@ function optionRows(entry: Entry): readonly OptionRow[] {
 /** The choices follow the summary, unless that has just listed them. */
 function explainOption({ summary, choices }: CommandOption): string {
   return !choices || summary.endsWith(choices.join(' or ')) ? summary : `${summary} (${choices.join(', ')})`;
-}
-
-/** Keeps one of the lines that differ only in the order of their flags, in dashes, or in a `1` behind a flag. */
-function withoutVariants(spellings: readonly string[]): readonly string[] {
-  const wordsOf = (text: string) =>
-    text
-      .replaceAll(/( -[\w-]+) 1\b/g, '$1')
-      .split(/ -*/)
-      .sort()
-      .join(' ');
-  return [...Map.groupBy(spellings, wordsOf).values()].flatMap((variants) => variants.slice(0, 1));
-}
-
-/** A command also answers to its name in earlier releases, and to what people type on a node. */
-function otherSpellings({ name, shownAs, aliases = [] }: Command): readonly string[] {
-  const spellings: string[] = [];
-  if (shownAs !== undefined) spellings.push(name);
-  for (const alias of aliases) {
-    const text = typeof alias === 'string' ? alias : alias.typed;
-    spellings.push(text.replaceAll(/[{}"]/g, ''));
-  }
-  return spellings;
 }

@@ -263,7 +263,11 @@ export const BACKUPS = {
     ],
   ],
   'system-backup-missing': [
-    ['Something [other than a guest](#other-backups) has no recent backup.', 'notice', 'It has one.'],
+    [
+      'Something [other than a guest](../monitor-more.md#backups-of-everything-else) has no recent backup.',
+      'notice',
+      'It has one.',
+    ],
     ['vzdump has left out a container’s ACLs and attributes.', 'notice', 'A backup has them.'],
   ],
   'backup-succeeded': { reports: 'A backup job succeeded.' },

@@ -22,21 +22,19 @@ type UndescribedKind = Exclude<NewsKind, KeysOfEach<(typeof SECTIONS)[keyof type
 const sections: [UndescribedKind] extends [never] ? Readonly<Record<string, KindDescriptions>> : UndescribedKind =
   SECTIONS;
 
+const kinds = Object.values(sections).flatMap((section) => Object.entries(section));
+
 /** A table of alerts for each section, and then the kinds that open no alert. */
 export function alertKindTables(): string {
-  const alerts = Object.entries(sections).map(([title, kinds]) => {
-    const rows = Object.entries(kinds).flatMap(([kind, description]) => alertRows(kind, description));
-    return `## ${title}\n\n${markdownTable(['Kind', 'Raised when', 'Severity', 'Ends when'], rows)}`;
+  const alerts = Object.entries(sections).map(([title, section]) => {
+    const rows = Object.entries(section).flatMap(([kind, description]) => alertRows(kind, description));
+    return `## ${title}\n\n${markdownTable(['Kind', 'Raised when', 'Severity', 'Ends when', 'Kind of its end'], rows)}`;
   });
   return [...alerts, otherEventsSection()].join('\n\n');
 }
 
 function otherEventsSection(): string {
-  const kinds = Object.values(sections).flatMap((section) => Object.entries(section));
   const events = kinds.flatMap(([kind, about]) => ('reports' in about ? [[code(kind), about.reports]] : []));
-  const ends = kinds.flatMap(([kind, about]) =>
-    'ends' in about ? [[code(kind), about.ends.map(code).join(', ')]] : [],
-  );
   const unused = kinds.flatMap(([kind, about]) =>
     'reportedAs' in about
       ? [`${code(kind)} is accepted, but that event is reported as ${code(about.reportedAs)}.`]
@@ -46,7 +44,6 @@ function otherEventsSection(): string {
     '## Other events',
     'These kinds appear in the thread of an open alert or in the daily report.',
     markdownTable(['Kind', 'Reports'], events),
-    markdownTable(['Kind', 'Reports the end of'], ends),
     ...unused,
   ].join('\n\n');
 }
@@ -55,7 +52,13 @@ const code = (kind: string): string => `\`${kind}\``;
 
 function alertRows(kind: string, description: KindDescription): readonly (readonly string[])[] {
   if (!('length' in description)) return [];
-  return description.map(([when, severity, ends]) => [code(kind), when, formatSeverity(severity), ends]);
+  return description.map(([when, severity, ends]) => [code(kind), when, formatSeverity(severity), ends, endOf(kind)]);
+}
+
+/** Names the kinds that only report the end of this one. */
+function endOf(kind: string): string {
+  const ending = kinds.filter(([, about]) => 'ends' in about && about.ends.some((ended) => ended === kind));
+  return ending.map(([name]) => code(name)).join(', ');
 }
 
 const formatSeverity = (severity: AlertCase[1]): string => [severity].flat().join(' to ');

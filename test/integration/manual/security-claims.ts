@@ -1,10 +1,10 @@
 /**
- * The statements of SECURITY.md that a test holds, in the order of the page. security.test.ts fails when a statement
- * is reworded or its test is gone, so that the two are always changed together.
+ * The statements of SECURITY.md, and of its details in docs/reference/rights.md, that a test holds. security.test.ts
+ * fails when a statement is reworded or its test is gone, so that the two are always changed together.
  */
 
 export interface SecurityClaim {
-  /** Words of SECURITY.md. */
+  /** Words of one of those pages. */
   readonly claim: string;
   readonly file: string;
   /** Words of the name of a test in that file. */
@@ -306,7 +306,7 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
     test: 'claims that address',
   },
   {
-    claim: 'shows which of its lists of guests also limit each verb',
+    claim: 'shows which of its lists of guests also limit each action',
     file: 'test/adapters/ssh/agent/security-page.slow.test.ts',
     test: 'limits exactly the verbs',
   },

@@ -7,8 +7,9 @@ import { SECURITY_CLAIMS } from './security-claims.ts';
 /** SECURITY.md: a claim that no test holds is a promise nobody keeps. */
 const page = read('SECURITY.md');
 
-test('each listed claim stands in SECURITY.md', () => {
-  expect(SECURITY_CLAIMS.filter(({ claim }) => !page.includes(claim))).toEqual([]);
+test('each listed claim stands in SECURITY.md, or in its details about node actions', () => {
+  const details = read('docs/reference/rights.md').split('<!-- /actions -->')[1];
+  expect(SECURITY_CLAIMS.filter(({ claim }) => !`${page}${details}`.includes(claim))).toEqual([]);
 });
 
 test('each listed claim names a test that is there', () => {

@@ -60,9 +60,9 @@ test('the same works for a grant of several guests, and however many other reque
   expect([await accounts(), await buttonsOf(id)]).toEqual([['off/103/oscar-hub'], []]);
 });
 
-test('the rule in the changelog brings the second person back, and is not called useless', async () => {
-  const changelog = readFileSync(new URL('../../../CHANGELOG.md', import.meta.url), 'utf8');
-  const directory = site({ 'site.cedar': /`(@id\("site\.others-access"\).*?)`/.exec(changelog)![1]! });
+test('the rule in the steps for an upgrade brings the second person back, and is not called useless', async () => {
+  const page = readFileSync(new URL('../../../docs/reference/earlier-releases.md', import.meta.url), 'utf8');
+  const directory = site({ 'site.cedar': /`(@id\("site\.others-access"\).*?)`/.exec(page)![1]! });
   expect(lintPolicies({ preset: 'team', roles: {}, actions: commands, siteDir: directory })).toEqual([]);
   await world.restart(() => void Object.assign(world.config.policy, { directory }));
   await grant('vera', '103');
