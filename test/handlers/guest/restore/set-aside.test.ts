@@ -24,7 +24,7 @@ const lostWithOvh2 = inContext(() => ({ lostWithNode: async () => ({ node: 'ovh2
 
 function planWith(...given: Given[]) {
   const context = contextOf(
-    scenarioWith(answering({ backupGuest: async () => parseArchivedConfig(ARCHIVED) }), ...given),
+    scenarioWith(answering({ backupGuest: async () => parseArchivedConfig(ARCHIVED), disksOf: async () => [] }), ...given),
   );
   return withOldDisksKept(PLAN as never, GUEST as never, context);
 }
@@ -39,12 +39,18 @@ test.each<[string, ...Given[]]>([
 });
 
 // biome-ignore format: this is a table
-test.each<[string, object, ...Given[]]>([
-  ['a recovery has set its config aside', { digest: 'a'.repeat(40), volumes: [OLD_DISK] }, recorded()],
-  ['root has, while its node is off', { digest: 'by-hand-1000', volumes: ['tank:subvol-103-disk-0'], mac: 'BC:24:11:00:00:01', until: 1000 }, lostWithOvh2, off('ovh2')],
-])('if %s, its old disks are recorded, and no undo destroys the restored guest', async (_, record, ...given) => {
+test.each<[string, object, string[], ...Given[]]>([
+  ['a recovery has set its config aside', { digest: 'a'.repeat(40), volumes: [OLD_DISK] }, [], recorded()],
+  ['root has, while its node is off', { digest: 'by-hand-1000', volumes: ['tank:subvol-103-disk-0'], mac: 'BC:24:11:00:00:01', until: 1000 }, ['contents'], lostWithOvh2, off('ovh2')],
+])('if %s, its old disks are recorded, and no undo destroys the restored guest', async (_, record, more, ...given) => {
   const { observations, steps } = await planWith(...given);
-  expect(steps.map(({ name, undo, byHand }) => [name, undo, byHand])).toEqual(['restore', 'keep', 'start'].map((name) => [name, undefined, undefined]));
-  expect(steps[1]).toMatchObject({ secures: true, call: { value: { node: 'ovh2', isNumberHeld: false, ...record } } });
+  expect(steps.map(({ name, undo, byHand }) => [name, undo, byHand])).toEqual(['restore', ...more, 'keep', 'start'].map((name) => [name, undefined, undefined]));
+  expect(steps.at(-2)).toMatchObject({ secures: true, call: { value: { node: 'ovh2', isNumberHeld: false, ...record } } });
   expect(observations).toMatchObject([{ label: 'Kept on ovh2' }]);
+});
+
+test('a restore under a free number names the disks that have survived there', async () => {
+  const backups = async () => ({ found: [{ at: 1000, volid: 'b' }], unread: [] }) as never;
+  const { risks } = await planWith(answering({ backups, disksOf: async () => [OLD_DISK] }));
+  expect(risks).toMatchObject([{ code: 'newer-copy', says: expect.stringContaining(`${OLD_DISK} may be newer`) }]);
 });
