@@ -79,6 +79,6 @@ export function returnResult(plan: Plan<ReturnIntent>, run: RunRecord): CardWith
     plan.intent.steps.length === plan.steps.length
       ? `Returned: ${node} takes guests again${isWhole ? '' : ', but NOT all are back'}`
       : `${node} is ${isWhole ? '' : 'only PARTLY '}back to normal`;
-  const room = wordRoomToMake(plan.intent.room);
-  return { ...room, ...resultCard(title, run, [...lines, ...room.lines]), tone: isWhole ? 'good' : 'warning' };
+  const { lines: toMakeRoom, ...deletions } = wordRoomToMake(plan.intent.room);
+  return { ...resultCard(title, run, [...lines, ...toMakeRoom]), ...deletions, tone: isWhole ? 'good' : 'warning' };
 }

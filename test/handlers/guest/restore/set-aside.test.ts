@@ -24,7 +24,10 @@ const lostWithOvh2 = inContext(() => ({ lostWithNode: async () => ({ node: 'ovh2
 
 function planWith(...given: Given[]) {
   const context = contextOf(
-    scenarioWith(answering({ backupGuest: async () => parseArchivedConfig(ARCHIVED), disksOf: async () => [] }), ...given),
+    scenarioWith(
+      answering({ backupGuest: async () => parseArchivedConfig(ARCHIVED), disksOf: async () => [] }),
+      ...given,
+    ),
   );
   return withOldDisksKept(PLAN as never, GUEST as never, context);
 }

@@ -1,0 +1,55 @@
+import { expect, test } from 'vitest';
+import type { JudgedKeptDisks } from '../../../../src/core/old-disks/read.ts';
+import type { KeptRecord } from '../../../../src/core/store/kept-records.ts';
+import { forgetNamesInUse, updateKeptContents } from '../../../../src/monitoring/polling/kept-records-upkeep.ts';
+import { contextOf, type Given, guest, scenarioWith, unanswered, underHa } from '../../../support/commands/scenario.ts';
+import { judgedKept, OLD_DISK, setAside } from '../../../support/commands/set-aside.ts';
+
+function storeWith(value: object = setAside()) {
+  const written: unknown[] = [];
+  const writeRecord = async (record: KeptRecord) => void written.push(record.value);
+  return {
+    written,
+    parts: { store: { writeRecord, keptRecord: async () => ({ value }) }, clock: { now: () => 0 } } as never,
+  };
+}
+
+const PLAIN = { since: 5, unsaved: [] };
+const LACKING = { contents: { ...PLAIN, lacks: ['mp0'] } };
+const IGNORED = { contents: { ...PLAIN, isIgnoredByHa: true } };
+const ignored = underHa(103, { requested: 'ignored' });
+
+// biome-ignore format: this is a table
+test.each<[string, Partial<JudgedKeptDisks>, object[], ...Given[]]>([
+  ['what was worked out is stored', { contents: PLAIN, isRecorded: false }, [PLAIN]],
+  ['with HA’s ignoring', { contents: PLAIN, isRecorded: false }, [IGNORED.contents], ignored],
+  ['but not without the time of the backup', { contents: { unsaved: [] }, isRecorded: false }, []],
+  ['nor during a restore', { contents: PLAIN, isRecorded: false, aside: setAside({ isNumberHeld: true }) }, []],
+  ['a lack ends once the guest runs', LACKING, [PLAIN]],
+  ['not if only the list says so', LACKING, [], guest(103, { status: 'stopped' })],
+  ['nor if it runs for a backup', LACKING, [], guest(103, { lock: 'backup' })],
+  ['HA’s ignoring ends once HA manages it', IGNORED, [PLAIN], underHa(103)],
+  ['not before', IGNORED, [], ignored],
+  ['nor while HA cannot be read', IGNORED, [], unanswered('haServices')],
+])('%s', async (_, kept, expected, ...given) => {
+  const { written, parts } = storeWith();
+  const context = contextOf(scenarioWith(...given));
+  await updateKeptContents([judgedKept(kept)], { ...context, reader: context.everything }, parts);
+  expect(written).toEqual(expected);
+});
+
+test.each<[string, Partial<JudgedKeptDisks>, object, number]>([
+  ['a name that a present disk has', { inUse: [OLD_DISK] }, setAside(), 1],
+  ['no disk that is merely not listed', { volids: [] }, setAside(), 0],
+  ['nothing if a run has changed it', { inUse: [OLD_DISK] }, setAside({ mayGoHome: false }), 0],
+  [
+    'nothing before its swap',
+    { inUse: [OLD_DISK], aside: setAside({ isNumberHeld: true }) },
+    setAside({ isNumberHeld: true }),
+    0,
+  ],
+])('a record forgets %s', async (_, kept, stored, writes) => {
+  const { written, parts } = storeWith(stored);
+  await forgetNamesInUse([judgedKept(kept)], parts);
+  expect(written).toEqual(Array(writes).fill(setAside({ volumes: [] })));
+});
