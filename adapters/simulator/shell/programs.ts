@@ -64,8 +64,10 @@ async function callApiAndWait(
   const { data, error } = await callApi(context, method, path, params);
   if (error !== undefined) return failed(error);
   if (typeof data !== 'string' || !data.startsWith('UPID:')) return {};
+  // A call may be about another node, which then has the task.
+  const [, node = context.node] = data.split(':');
   for (;;) {
-    const task = context.simulator.tasks.of(context.node).find(({ upid }) => upid === data);
+    const task = context.simulator.tasks.of(node).find(({ upid }) => upid === data);
     if (task?.status === 'stopped') {
       if (task.exitstatus === 'OK') return {};
       return failed(task.exitstatus ?? '');
