@@ -37,6 +37,8 @@ export async function findOldDisksElsewhere(
     }));
   const ofJobs = (answerOf(newer) ?? [])
     .filter(({ node }) => isUp(node))
+    // While the guest's own node is down, an ordinary replica has no known state either.
+    .filter(({ job, sign }) => sign !== 'untold' || job.disabled)
     .map(({ node }) => ({ node, until: 0, has: () => true }));
   return [...ofRecords, ...ofJobs];
 }

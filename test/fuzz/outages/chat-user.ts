@@ -70,9 +70,12 @@ export class ChatUser {
     return { first, second: second && (await this.#cancel(second)) };
   }
 
-  presses({ ref, label }: Button, answers: Record<string, string>): Promise<Outcome> {
+  presses({ ref, label }: Button, answers: Record<string, string>, asker: Name = 'oscar'): Promise<Outcome> {
     this.#world.tell(`PERSON presses ${label}`);
-    return this.#seeThrough(() => this.#click('oscar', ref, answers));
+    return this.#seeThrough(
+      () => this.#click(asker, ref, answers),
+      (request) => this.#carryOut(request, asker),
+    );
   }
 
   async #seeThrough(

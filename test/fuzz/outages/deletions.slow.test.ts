@@ -81,13 +81,19 @@ for (const { seed, withUnsavedDisk, storage, movesHome, pastesFirst } of [...new
     const inUse = cluster.volumes.filter((disk) => !old.includes(disk));
 
     const messages = [...world.channel.messages];
-    const text = messages.map(({ card }) => textOf(card)).join('\n');
+    const text = messages.flatMap(({ card }) => [textOf(card), ...(card.code ?? [])]).join('\n');
     const lines = text.split('\n').filter((line) => /^grep .*(pvesm free|--delete)/.test(line));
     const paste = () => world.finishes(shells.type('pve2', lines.join('\n')).then(() => undefined));
+    expect(lines, text).not.toEqual([]);
     if (pastesFirst) await paste();
     for (const button of await user.buttonsOn(messages))
-      if (button.command === 'disk remove') await user.presses(button, {});
-    for (const [line] of text.matchAll(/disk remove vmid:\d+( \w+:[\w:-]+)*/g)) await user.types(line);
+      if (button.command === 'disk remove') await user.presses(button, {}, 'alice');
+    for (const [line] of text.matchAll(/disk remove vmid:\d+( \w+:[\w:-]+)*/g)) await user.types(line, 'alice');
+    if (!pastesFirst)
+      expect(
+        old.filter((disk) => !cluster.volumes.includes(disk)),
+        'chat alone deletes',
+      ).toHaveLength(2);
     await paste();
 
     const story = world.transcript.join('\n');
