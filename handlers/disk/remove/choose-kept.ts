@@ -1,5 +1,4 @@
 import { throwRefusal } from '../../../src/core/failure.ts';
-import { DELETE_ONLY_BY_NAME } from '../../../src/core/old-disks/describe.ts';
 import { mayOfferDeletion, type OldDisk } from '../../../src/core/old-disks/judge.ts';
 import type { JudgedKeptDisks } from '../../../src/core/old-disks/read.ts';
 import { isSameVolume, volumeName } from '../../../src/core/pve/volume-use.ts';
@@ -40,8 +39,8 @@ export function chooseKeptDisks(
     });
   if (fitting.some(({ kept }) => kept.isUnchecked))
     throwRefusal('unavailable', {
-      why: `The old disks on ${nodes[0]} cannot be listed`,
-      next: 'ask again when they can',
+      why: `The old disks on ${nodes[0]} cannot be listed, since that node or their storage does not answer`,
+      next: `ask again once ${nodes[0]} and its storages are up`,
     });
   if (volume !== undefined) {
     const volids = fitting.flatMap(({ disks }) => disks.map(({ volid }) => volid));
@@ -53,6 +52,6 @@ export function chooseKeptDisks(
   if (offered.length > 0 || fitting.length === 0) return offered;
   return throwRefusal('conflict', {
     why: fitting.map(({ disks }) => describe(disks)).join('\n'),
-    next: DELETE_ONLY_BY_NAME,
+    next: 'if nobody needs such a disk, ask again with its name after volume:',
   });
 }

@@ -6,10 +6,9 @@ import { describeOldDisks } from '../../../src/core/old-disks/describe.ts';
 import { mayOfferDeletion } from '../../../src/core/old-disks/judge.ts';
 import { findKeptConfig, mayFreeKeptDisks, readKeptConfigsOn } from '../../../src/core/old-disks/read.ts';
 import { freeKeptDiskLines } from '../../../src/core/old-disks/root-lines.ts';
-import { removeDiskStep } from '../../../src/core/operations/disk/remove.ts';
+import { freeKeptDiskStep, removeDiskStep } from '../../../src/core/operations/disk/remove.ts';
 import { withProtectionLifted } from '../../../src/core/operations/guest/config.ts';
 import { setAsideRecord } from '../../../src/core/operations/guest/set-aside.ts';
-import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import { recordStep } from '../../../src/core/operations/record.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
 import type { PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
@@ -90,8 +89,7 @@ async function planOnNode(one: ChosenKeptDisks, all: readonly ChosenKeptDisks[],
     const call = nodeCall({ cluster, node }, 'guest.free', { vmid, type, aside: file.digest, volume: volid });
     // A node that refuses has found a use of the disk, so root gets no line either.
     await nodes.dryRun(call);
-    const step = nodeProgramStep(call, { name: `free-${volid}`, says: `Deleting ${volid} on ${node}` });
-    steps.push({ ...step, stays: `${volid} is deleted, which cannot be undone.` });
+    steps.push(freeKeptDiskStep(one.kept.guest ?? aside, call));
   }
   return steps;
 }

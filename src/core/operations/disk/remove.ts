@@ -1,19 +1,20 @@
 import { destructive } from '../../changes/guest-actions.ts';
 import type { Volume } from '../../cluster/cluster.ts';
 import type { GuestLocation } from '../../cluster/guest-lookup.ts';
-import type { ApiCall, PlannedStep } from '../../plans/plan.ts';
+import type { ApiCall, NodeCall, PlannedStep } from '../../plans/plan.ts';
 import { parseGuestSetup } from '../../pve/guest-config.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
 import { answerAfterTask } from '../evidence.ts';
 import { probeAnswer } from '../lookups.ts';
+import { nodeProgramStep } from '../node-verb.ts';
 import type { Operation } from '../operation.ts';
 import { DISK_SPACE_PRIVILEGE, guestPrivileges } from '../privileges.ts';
 import { configCall, diskByHand, leftPending, readChangedSettings, whyAnotherVolume } from './keys.ts';
 
 declare module '../../plans/probe.ts' {
   interface Probes {
-    /** The configuration no longer names this unused disk. */
-    'disk-removed': GuestLocation & { readonly key: string; readonly volid: string };
+    /** The configuration no longer names this unused disk. With `call`, a node frees a kept disk, and probes that. */
+    'disk-removed': GuestLocation & { readonly key: string; readonly volid: string; readonly call?: NodeCall };
   }
 }
 
@@ -27,6 +28,19 @@ export function removeDiskStep(guest: GuestRef, { key, volid }: Volume): Planned
     probe,
     repeat: 'never',
     settle: { probe, seconds: 20 },
+    stays: `${volid} is deleted, which cannot be undone.`,
+  };
+}
+
+/**
+ * The probe is not of the kind `node-verb`, because 0.15.0 opens the same store. It reads every waiting plan by its
+ * probes, and exits at a verb that it does not know.
+ */
+export function freeKeptDiskStep({ node, type, vmid }: GuestLocation, call: NodeCall<'guest.free'>): PlannedStep {
+  const volid = call.args.volume;
+  return {
+    ...nodeProgramStep(call, { name: `free-${volid}`, says: `Deleting ${volid} on ${call.node}` }),
+    probe: { kind: 'disk-removed', node, type, vmid, key: volid, volid, call },
     stays: `${volid} is deleted, which cannot be undone.`,
   };
 }

@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
 import { planKeptRemoval } from '../../../../handlers/disk/remove/plan-kept.ts';
+import { changesOfStep } from '../../../../src/core/changes/step-changes.ts';
 import { Failed, plainFailure } from '../../../../src/core/failure.ts';
 import type { NodeReader } from '../../../../src/core/node-program/nodes.ts';
+import { operationOf } from '../../../../src/core/operations/index.ts';
+import { NODE_VERB } from '../../../../src/core/operations/node-verb.ts';
 import { contextOf, failure, type Given, scenarioWith, ssh } from '../../../support/commands/scenario.ts';
 import { judgedKept, OLD_DISK, setAside } from '../../../support/commands/set-aside.ts';
 
@@ -26,6 +29,14 @@ test.each([
     ],
     risks: [{ code, says: expect.stringMatching(says) }],
   });
+});
+
+test('0.15.0 can read the waiting plan by its probe, and the node’s verb still says what it changes', async () => {
+  const step = (await plan([node()])).steps[0]!;
+  expect(step.probe).toMatchObject({ kind: 'disk-removed', volid: OLD_DISK, call: step.call });
+  expect(step.probe, 'a run looks for the guest there').toMatchObject({ node: 'ovh1' });
+  expect(operationOf(step.probe)).toBe(NODE_VERB);
+  expect(changesOfStep(step)).toMatchObject([{ kind: 'other', does: ['deletes'] }]);
 });
 
 test.each<[string, Given[], boolean]>([
