@@ -78,6 +78,7 @@ async function planTest(guest: Guest, from: string, asked: PlanContext<ChunkProo
       name: 'remove-copy',
       says: `Removing the copy ${copy.vmid} again`,
       byHand: [],
+      goesWith: 'restore',
       own: true,
     },
   ];

@@ -1,4 +1,4 @@
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
 import { checks } from '../../../../handlers/checks/index.ts';
 import { assertStepsPass } from '../../../../src/core/changes/checked-plan.ts';
 import { expectPlan, type Row, typed } from '../../../support/commands/command-cases.ts';
@@ -10,7 +10,8 @@ const earlier = (...parts: object[]) =>
 const onServer = storage('backups', { type: 'pbs' });
 const withChecks = inContext(() => ({ assertStepsPass: (draft, context) => assertStepsPass(draft, context, checks) }));
 const PLAIN = { sent: [{ protected: 1 }, { purge: 1 }], preview: { lines: [/last backup/, /^It has no snapshots/] } };
-const TESTED = { intent: { testCopy: { start: false } } };
+const REMOVAL = expect.objectContaining({ name: 'remove-copy', goesWith: 'restore' });
+const TESTED = { intent: { testCopy: { start: false } }, steps: expect.arrayContaining([REMOVAL]) };
 const AWAITS = { intent: { awaitsVerification: true }, steps: [{}, { gate: { probes: [{ mustBeVerified: true }] } }] };
 
 // biome-ignore format: this is a table
