@@ -49,6 +49,8 @@ export type InPlaceIntent = BaseRestoreIntent &
     readonly shutsDown?: true;
     /** The backup names an ISO image that the node lacks, so the VM is not started. */
     readonly lacksImage?: true;
+    /** `recover` has kept the guest off for a disk that this backup lacks too, so it does not start at boot. */
+    readonly staysOff?: true;
     /** The storage of the safety backup; null where there are no disks to back up. */
     readonly safety?: string | null;
     readonly keptDisks?: readonly KeptDisk[];

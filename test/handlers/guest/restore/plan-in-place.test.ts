@@ -2,7 +2,10 @@ import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
 import type { Plan } from '../../../../src/core/plans/plan.ts';
 import { commandNamed, planOf, refusalOf } from '../../../support/commands/call-command.ts';
+import { expectPlan, type Row, typed } from '../../../support/commands/command-cases.ts';
 import { card, GIB, job } from '../../../support/commands/fake-cluster-reader.ts';
+import { around, guest, world } from '../../../support/commands/scenario.ts';
+import { keeping, setAside } from '../../../support/commands/set-aside.ts';
 import { backedUp, refusal, replacing, VOLID } from './in-place-plans.ts';
 
 test('a restore with overwrite:yes warns that disks, snapshots and replicas are deleted', async () => {
@@ -151,4 +154,28 @@ test('overwrite:yes is refused for bind mounts, an address that another has now,
   expect((await refusal(world)).why).toBe('The backup has the address 10.1.0.103, which another guest has now');
   expect((await refusal(backedUp(), { hostname: 'x' })).next).toBe('leave hostname: out');
   expect((await refusal(backedUp(), { confirm: '111' })).why).toBe('confirm:111 is not its number');
+});
+
+describe('an overwrite of a guest that was recovered without a disk', () => {
+  const recovered = (aside = {}) => {
+    const record = setAside({ vmid: 110, name: backedUp().guests[1]!.name, ...aside });
+    return around({ kept: keeping([record], 0, { unsaved: [], lacks: ['mp1 /srv'] }) });
+  };
+  const backupWith = (held: boolean) => world({ backups: backedUp().backups, ...withDisk({ held }) });
+  const [lacking, off] = [backupWith(false), guest(110, { onboot: false })];
+  const STAYS_OFF = { sent: [{}, { onboot: 0 }], result: { offers: undefined } };
+  const AS_IN_BACKUP = { sent: expect.not.arrayContaining([expect.objectContaining({ onboot: 0 })]), refused: false };
+
+  // biome-ignore format: this is a table
+  test.each<Row>([
+    ['keeps it from starting at boot, and offers no start', STAYS_OFF, lacking, off, recovered()],
+    ['does not if the backup holds the disk', AS_IN_BACKUP, backupWith(true), off, recovered()],
+    ['nor with start:yes', AS_IN_BACKUP, lacking, off, recovered(), typed({ start: 'yes' })],
+    ['nor once it starts at boot again', AS_IN_BACKUP, lacking, guest(110, { onboot: true }), recovered()],
+    ['nor once it runs', AS_IN_BACKUP, lacking, guest(110, { onboot: false, status: 'running' }), recovered()],
+    ['nor for another guest with its number', AS_IN_BACKUP, lacking, off, recovered({ name: 'other' })],
+    ['nor for one that was not recovered', AS_IN_BACKUP, lacking, off],
+  ])('%s', (_, expected, ...given) =>
+    expectPlan('ct restore', expected, typed({ vmid: '110', overwrite: 'yes' }), ...given),
+  );
 });
