@@ -54,10 +54,22 @@ import { withCluster, withNodes, withReader } from './with-cluster.ts';
 
 /** Runs `bascule doctor`, and resolves with its exit code. */
 export async function printDoctor(file: string, listsAll = false): Promise<number> {
-  const brief = briefReport();
+  // Most commands of a read-only bot are off on purpose, and their remedies would bury the warnings.
+  const brief = briefReport({ foldsOff: isReadOnlyBot(file) });
   const isWell = await runDoctor(file, listsAll ? print : brief.report);
   brief.finish();
   return isWell ? 0 : 1;
+}
+
+function isReadOnlyBot(file: string): boolean {
+  try {
+    const { config } = readConfigWithRemarks(file);
+    return config.readonly || Object.values(config.clusters).every(({ readonly }) => readonly);
+  } catch (error) {
+    // The first check reports what is wrong with the config.
+    if (error instanceof Failed) return false;
+    throw error;
+  }
 }
 
 /** Reports a line for each thing the bot relies on. Resolves false when one is wrong. */

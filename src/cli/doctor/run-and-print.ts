@@ -1,7 +1,7 @@
 import { Failed, plainFailure } from '../../core/failure.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
 import { cardTextAsString, withRoot } from '../../core/text/card-text.ts';
-import { countOf } from '../../core/text/format.ts';
+import { countOf, listAtMost } from '../../core/text/format.ts';
 import { print } from '../print.ts';
 
 /** A check examines one thing and returns its findings. Whatever it throws becomes a finding too. */
@@ -43,23 +43,32 @@ export async function runDoctorChecks(checks: readonly DoctorCheck[], report: Do
 
 /**
  * One warning would get lost among dozens of lines that say ok, so those without advice are only counted. Failures are
- * printed as they are found. `finish` prints the rest, the gravest first.
+ * printed as they are found. `finish` prints the rest, the gravest first. With `foldsOff`, all commands that
+ * are off share one line.
  */
-export function briefReport(): { report: DoctorReport; finish(): void } {
+export function briefReport({ foldsOff = false } = {}): { report: DoctorReport; finish(): void } {
   const held = { warning: [] as string[], unknown: [] as string[], off: [] as string[], ok: [] as string[] };
+  const offCommands = new Set<string>();
   let passed = 0;
   return {
-    report(line, { state, remedy }) {
+    report(line, { state, remedy, commands = [] }) {
       if (state === 'ok') passed += 1;
       if (state === 'wrong') print(line);
+      else if (state === 'off' && foldsOff) for (const name of commands) offCommands.add(name);
       else if (state !== 'ok' || remedy) held[state].push(line);
     },
     finish() {
+      if (offCommands.size > 0) held.off.push(offCommandsLine([...offCommands]));
       for (const line of Object.values(held).flat()) print(line);
       const summary = okFinding(`${countOf(passed, 'check')} passed`, 'bascule doctor --all lists them');
       if (passed > 0) print(findingLine(summary));
     },
   };
+}
+
+function offCommandsLine(names: readonly string[]): string {
+  const remedy = 'bascule doctor --all says how to turn each on';
+  return findingLine({ about: 'commands', state: 'off', says: listAtMost(names, 12), remedy });
 }
 
 async function runCheck(check: DoctorCheck): Promise<readonly DoctorFinding[]> {

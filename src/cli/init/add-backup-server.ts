@@ -102,7 +102,7 @@ async function offerToMakePbsToken(prompter: Prompter, url: string, { rootScript
   const script = `${printFingerprintLine(BACKUP_SERVER_PORT)}\n${PBS_TOKEN_LINES}`;
   const { answer, printed } = await rootScripts.offer(prompter, {
     name: 'make-pbs-token',
-    help: `\n${script}\n\nThe bot needs the script above to run on the Backup Server. ${WHAT_THE_SCRIPT_MAKES}`,
+    help: `\nThe bot needs the following script to run on the Backup Server. ${WHAT_THE_SCRIPT_MAKES}\n\n${script}`,
     script: `${script}\n`,
     hosts: hostOfUrl(url),
     printsSecret: true,

@@ -2,10 +2,9 @@ import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { readConfig } from '../../config/read.ts';
 import { Failed, fail } from '../../core/failure.ts';
-import { listAtMost } from '../../core/text/format.ts';
 import { runDoctor } from '../doctor/index.ts';
 import { installationChecks } from '../doctor/installation.ts';
-import { briefReport, type DoctorReport, findingLine, runDoctorChecks } from '../doctor/run-and-print.ts';
+import { briefReport, type DoctorReport, runDoctorChecks } from '../doctor/run-and-print.ts';
 import { howToCall, howToRestartService } from '../how-to-call.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
@@ -104,20 +103,15 @@ export async function runRestart(options: OptionValues): Promise<number> {
 
 /** It prints what `doctor` does, with one line for all commands that are off. Resolves with what has failed. */
 async function checkBriefly(file: string) {
-  const brief = briefReport();
-  const off: string[] = [];
+  const brief = briefReport({ foldsOff: true });
   const failed: string[] = [];
   let hasOutageGaps = false;
   const report: DoctorReport = (line, finding) => {
     if (finding.isOutageGap) hasOutageGaps = true;
     if (finding.state === 'wrong') failed.push(finding.about);
-    if (finding.state === 'off') off.push(...(finding.commands ?? []));
-    else brief.report(line, finding);
+    brief.report(line, finding);
   };
   await runDoctor(file, report, { withInstallation: false });
-  const remedy = 'bascule doctor says how to turn each on';
-  const allOff = { about: 'commands', state: 'off', says: listAtMost([...new Set(off)], 12), remedy } as const;
-  if (off.length > 0) brief.report(findingLine(allOff), allOff);
   brief.finish();
   return { failed, hasOutageGaps };
 }

@@ -138,7 +138,7 @@ export async function offerToMakeToken(
   const script = `${printFingerprintLine(CERTIFICATE_QUESTIONS.pve.port)}\n${tokenScriptFor(wanted)}`;
   const { answer, printed } = await rootScripts.offer(prompter, {
     name: 'make-token',
-    help: `\n${script}\n\nThe bot needs the script above to run on one node. ${describeSetupScript(wanted.changes)}`,
+    help: `\nThe bot needs the following script to run on one node. ${describeSetupScript(wanted.changes)}\n\n${script}`,
     script: `${script}\n`,
     hosts: hostOfUrl(wanted.url),
     printsSecret: true,

@@ -22,3 +22,8 @@ test('help is of everything, of one verb, or of all that begin with a word, wher
 test('the version is shown however it is asked for', () => {
   for (const line of [['--version'], ['-v'], ['version']]) expect(typed(...line)).toMatch(/^bascule \d+\.\d+\.\d+/);
 });
+
+test('help begins with what a newcomer types, and ends with the step that only bin/upgrade calls', () => {
+  const verbs = String(typed()).match(/(?<=^ {2}bascule )\w+/gm) ?? [];
+  expect([...verbs.slice(0, 3), verbs.at(-1)]).toEqual(['init', 'demo', 'doctor', 'upgrade']);
+});

@@ -166,7 +166,7 @@ async function obtainToken(product: ProxmoxProduct, replacing: Replacing, questi
     return undefined;
   }
   const check = (text: string) => examine(text).catch(explainInitError);
-  const help = `\n${script}\n\nThe script above must run as root on ${MACHINES[product]}. ${does}.`;
+  const help = `\nThe following script must run as root on ${MACHINES[product]}. ${does}.\n\n${script}`;
   if (!hasSecretFile(run, question)) {
     const offer = { name: 'make-token', help, script: `${script}\n`, hosts: hostOfUrl(url), printsSecret: true };
     const made = await run.rootScripts?.offer(prompter, { ...offer, entry: replacing.path.slice(0, 2) });

@@ -113,7 +113,7 @@ async function installKey(replacing: Replacing, { key, old, others }: KeyChange,
     const account = offer.asAccount?.user ?? 'root';
     const name = `${others}-old-key-${String(path[1])}-${account}`;
     const rights = offer.asAccount ? '' : `\n${describeKeyRights()}`;
-    const help = `\n${offer.script}\nThe script above ${does}. It must run as ${account} on ${[...offer.hosts.keys()].join(', ')}.${rights}`;
+    const help = `\nThe following script ${does}. It must run as ${account} on ${[...offer.hosts.keys()].join(', ')}.${rights}\n\n${offer.script.trimEnd()}`;
     const outcome = await run.rootScripts?.offer(prompter, {
       ...offer,
       name,

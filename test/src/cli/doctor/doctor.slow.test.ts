@@ -164,6 +164,22 @@ test('doctor passes a healthy cluster, fails without a chat, and marks unavailab
   expect(said).toMatch(/^OFF {3}off: .*ssh grant.* → .*bascule init --ssh$/m);
 });
 
+test.each([
+  ['a read-only bot has one line', true, /^OFF {3}commands: .* → bascule doctor --all [^\n]*$/],
+  ['a bot that makes changes has the remedies', false, /^OFF {3}off: .*ssh grant.* → .*bascule init --ssh$/m],
+])('about commands that are off, the doctor of %s', async (_, readonly, expected) => {
+  const { folder, config } = await openOfflineSite();
+  const simulator = await openSimulator({ taskMs: 20 });
+  const token = simulator.token('bascule@pve!operate');
+  const off = { urls: [simulator.urls[0]], token, fingerprints: [simulator.fingerprint] };
+  writeFileSync(config, JSON.stringify({ readonly, clusters: { off } }));
+  const env = process.env as Record<string, string>;
+  const doctor = run([process.execPath, BUNDLED_MAIN, 'doctor', '--config', config], { cwd: folder, env });
+  await doctor.ended;
+  const offLines = doctor.out().match(/^OFF.*$/gm) ?? [];
+  expect(offLines.join('\n')).toMatch(expected);
+});
+
 test('doctor warns of an address that several nodes answer at once', async () => {
   const { simulator, site, examined } = await openSite();
   const { url, fingerprint } = await openLoadBalancer(simulator, ['ovh1', 'ovh2']);

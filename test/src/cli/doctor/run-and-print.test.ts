@@ -38,3 +38,19 @@ test('without --all, doctor prints failures first, then warnings and available u
   }, {});
   expect(said).toMatch(/^wrong\nwarning\nunknown\noff\nupdate\nok +2 checks passed: .*--all.*\n$/);
 });
+
+test.each([
+  [
+    [['ct start', 'ct stop'], [], ['ct stop', 'clone']],
+    /^warning\nOFF +commands: ct start, ct stop(,| and) clone → .*--all.*\n$/,
+  ],
+  [[[]], /^warning\n$/],
+])('folded, the commands %j that are off take at most one line', async (groups, expected) => {
+  const { said } = await outputOf(() => {
+    const { report, finish } = briefReport({ foldsOff: true });
+    for (const commands of groups) report('off', { about: '', says: '', state: 'off', commands });
+    report('warning', { about: '', says: '', state: 'warning' });
+    finish();
+  }, {});
+  expect(said).toMatch(expected);
+});
