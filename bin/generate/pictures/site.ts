@@ -172,5 +172,5 @@ export async function openSite(options: Pick<DemoOptions, 'speed'> = {}) {
   };
 }
 
-/** This matches the card of the failover once a guest runs elsewhere and the chart has arrived. */
-export const FAILOVER = /Failover from ovh2.*runs on.*"image"/;
+/** This matches the card of the failover once a guest runs elsewhere, its web site answers, and the chart has arrived. */
+export const FAILOVER = /^(?!.*Sites of 103).*Failover from ovh2.*runs on.*"image"/;
