@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { demoWorld } from '../../../../adapters/simulator/cluster/demo-world.ts';
-import type { GuestSpec, StorageSpec } from '../../../../adapters/simulator/cluster/types.ts';
+import type { GuestSpec, SimulatedPveVersion, StorageSpec } from '../../../../adapters/simulator/cluster/types.ts';
 import { GIB } from '../../../../src/core/basics/byte-units.ts';
 import { openTestClient } from '../../../support/fakes/simulator-client.ts';
 
@@ -11,11 +11,12 @@ const SNAPSHOTS = '/nodes/ovh1/qemu/300/snapshot';
 async function open(
   storage: Pick<StorageSpec, 'type' | 'place'>,
   guest: Partial<GuestSpec> = { kind: 'qemu', format: 'qcow2' },
+  pve?: SimulatedPveVersion,
 ) {
-  const spec = demoWorld();
+  const spec = demoWorld(pve);
   spec.storages!.push({ id: 'san', content: ['images', 'rootdir'], shared: true, total: 500 * GIB, ...storage });
   spec.guests!.push({ vmid: 300, node: 'ovh1', name: 'erp', storage: 'san', disk: 200, running: false, ...guest });
-  const client = await openTestClient({ world: spec });
+  const client = await openTestClient({ world: spec, pve });
   const ends = async (...call: Parameters<typeof client.call>) => client.ended((await client.call(...call)).data);
   const usedGib = async () => (await client.call('GET', '/nodes/ovh1/storage/san/status')).data.used / GIB;
   return { client, ends, usedGib };
@@ -42,15 +43,21 @@ test.each([
   expect(await ends('POST', `${SNAPSHOTS}/v2/rollback`)).toBe('OK');
 });
 
-test('a container that does not fit twice on thick LVM loses its configuration in an overwrite, but not its disk', async () => {
-  const { client, ends, usedGib } = await open({ type: 'lvm' }, { disk: 300 });
-  expect(await ends('POST', '/nodes/ovh1/vzdump', { vmid: '300', storage: 'backups' })).toBe('OK');
-  const [backup] = (await client.call('GET', '/nodes/ovh1/storage/backups/content', { vmid: '300' })).data;
-  const restore = { vmid: '300', ostemplate: backup.volid, restore: '1', force: '1', storage: 'san' };
-  expect(await ends('POST', '/nodes/ovh1/lxc', restore)).toContain('not enough free space');
-  expect((await client.call('GET', '/nodes/ovh1/lxc/300/config')).status).toBe(500);
-  expect(await usedGib()).toBe(300);
-});
+test.each([
+  ['9.2', 'loses', 500],
+  ['9.3', 'keeps', 200],
+] as const)(
+  'on %s, an overwrite of a container that does not fit twice %s its config, and leaves its disk',
+  async (pve, _, status) => {
+    const { client, ends, usedGib } = await open({ type: 'lvm' }, { disk: 300 }, pve);
+    expect(await ends('POST', '/nodes/ovh1/vzdump', { vmid: '300', storage: 'backups' })).toBe('OK');
+    const [backup] = (await client.call('GET', '/nodes/ovh1/storage/backups/content', { vmid: '300' })).data;
+    const restore = { vmid: '300', ostemplate: backup.volid, restore: '1', force: '1', storage: 'san' };
+    expect(await ends('POST', '/nodes/ovh1/lxc', restore)).toContain('not enough free space');
+    expect((await client.call('GET', '/nodes/ovh1/lxc/300/config')).status).toBe(status);
+    expect(await usedGib()).toBe(300);
+  },
+);
 
 test.each([
   ['0', /^OK$/, /^OK$/],

@@ -50,7 +50,7 @@ test.each<[string, string, string, ...Check[]]>([
   ['is posted once when that agrees', 'opens 65', 'bad', [0, good], [60, bad], [65, bad], [70, bad]],
   ['is not posted if it was only half set up', '', 'good', [0, good], [60, bad], [65, good]],
   ['is resolved when it is mended', 'opens 0,ends 5', 'good', [0, bad], [5, good]],
-  ['is not resolved by a first copy that is under way', 'opens 0', '', [0, bad], [5, verdict(GOOD, 'ovh1', { isUndecided: true })]],
+  ['is not resolved by a first copy that is under way', 'opens 0', 'excused', [0, bad], [5, verdict(GOOD, 'ovh1', { isUndecided: true })]],
   ['is not resolved by an unknown verdict', 'opens 0', 'unknown', [0, bad], [5, verdict({ state: 'unknown', why: 'a new rule' })]],
   ['gets no tick over a device that cannot be checked', '', 'unknown', [0, withDevice]],
   ['is resolved when all else is mended, although a device cannot be checked', 'opens 0,ends 5', 'unknown', [0, bad], [5, withDevice]],
