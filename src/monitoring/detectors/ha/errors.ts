@@ -10,7 +10,7 @@ import { agePart, vmidAndName } from '../../../core/text/parts.ts';
 import { withWayToRecover } from '../../systems/replicas-of-node.ts';
 import type { HaServiceRow } from './answers.ts';
 import { HA_ERROR_MANUAL_STEPS, reportFailover, takeMissingDisksToReport } from './failover.ts';
-import { guestOfSid, type HaContext, type HaServiceMemory, isConfirmedRunning } from './memory.ts';
+import { guestOfSid, type HaContext, type HaServiceMemory, isConfirmedRunning, isIgnoredService } from './memory.ts';
 import { adviceToReachDisks, describeWhereDisksAre } from './missing-disks.ts';
 import { adviceAfterHaError, startErrorLines } from './start-error.ts';
 
@@ -86,9 +86,11 @@ export function reportHaError(
 export function seeServiceAfterError(context: HaContext, row: HaServiceRow, service: HaServiceMemory): void {
   const { at, world } = context;
   const { sid, request = 'started' } = row;
-  const name = vmidAndName(guestOfSid(sid, world));
+  const guest = guestOfSid(sid, world);
+  const name = vmidAndName(guest);
+  const runs = isIgnoredService(row) ? world.guests[guest.vmid]?.status === 'running' : isConfirmedRunning(row);
   service.errorLeftAt ??= at;
-  if (isConfirmedRunning(row) || service.move?.failed) {
+  if (runs || service.move?.failed) {
     const text = `${name} is no longer in HA error, after ${formatDuration(at - errorSince(sid, service))}`;
     endHaError(context, sid, service, text, true);
   } else if (request !== 'started' && at - service.errorLeftAt >= REPAIR_TAKES) {

@@ -6,6 +6,7 @@ import { memberMemory } from '../nodes/evidence.ts';
 import { ensureOutageForFailover, isBeingFencedOrRecovered } from '../nodes/index.ts';
 import type { HaServiceRow } from './answers.ts';
 import { recheckDisks } from './disk-checks.ts';
+import { endMove } from './end-move.ts';
 import { endHaError, endHaRecovery, seeServiceAfterError, seeServiceInError, seeServiceInRecovery } from './errors.ts';
 import { countFailedMoves, endFailedMoves } from './failing-moves.ts';
 import { newFailoverMove, redirectFailover, reportFailover, unfinishedFailoverOf } from './failover.ts';
@@ -15,6 +16,7 @@ import {
   type HaMove,
   type HaServiceMemory,
   isConfirmedRunning,
+  isIgnoredService,
   type NodeMemory,
   type NodeOutageMemory,
   secondsSinceSignOfLife,
@@ -93,6 +95,10 @@ function isSettled(row: HaServiceRow, service: HaServiceMemory | undefined): boo
 
 /** A move begins when the service is on another node, and ends when it runs there. */
 function followPlacement(context: HaContext, row: HaServiceRow, service: HaServiceMemory): void {
+  if (isIgnoredService(row)) {
+    followIgnored(context, row, service);
+    return;
+  }
   if (row.node !== service.node) {
     service.cameFrom ??= service.node;
     startMove(context, row, service);
@@ -101,27 +107,20 @@ function followPlacement(context: HaContext, row: HaServiceRow, service: HaServi
   if (isConfirmedRunning(row)) endMove(context, row.sid, service, context.at);
 }
 
+/** HA moves no guest that it ignores. While the config of one is set aside, its row names no node. */
+function followIgnored(context: HaContext, { sid, node }: HaServiceRow, service: HaServiceMemory): void {
+  if (node === service.node || !(node in context.memory.nodes)) return;
+  const unfinished = unfinishedFailoverOf(service);
+  if (unfinished) redirectFailover(context, sid, unfinished, node);
+  arriveOnNode(context, sid, service, node);
+}
+
 function arriveOnNode(context: HaContext, sid: string, service: HaServiceMemory, node: string): void {
   endFailedMoves(context, sid, service, node);
   service.node = node;
   service.starting = context.at;
   delete service.leaving;
   endHaRecovery(context, sid, service);
-}
-
-function endMove(context: HaContext, sid: string, service: HaServiceMemory, upAt: number): void {
-  delete service.cameFrom;
-  delete service.noDisksOn;
-  const { move } = service;
-  if (!move || move.endedAt !== undefined) return;
-
-  const { open, unsolved } = context.memory.nodes[move.from] ?? {};
-  const outage = open ?? unsolved;
-  if (outage?.givenUp) outage.givenUp = outage.givenUp.filter((other) => other !== sid);
-  move.endedAt = move.live ? move.movedAt : upAt;
-  reportHaMove(context, sid, move);
-  if (move.kind === 'failover' && service.node !== move.from) service.home = move.from;
-  else if (service.node === service.home || move.kind === 'planned') delete service.home;
 }
 
 export const isSilentForFailover = (node: NodeMemory | undefined, context: HaContext): boolean =>

@@ -1,6 +1,13 @@
 import type { GuestName } from '../../../core/alerts/news.ts';
 import { estimateDataLoss, estimateLossByRestore } from '../ha/data-loss.ts';
-import { guestOfSid, type HaContext, isRequestedToRun, type NodeOutageMemory, sidOfVmid } from '../ha/memory.ts';
+import {
+  guestOfSid,
+  type HaContext,
+  isIgnoredService,
+  isRequestedToRun,
+  type NodeOutageMemory,
+  sidOfVmid,
+} from '../ha/memory.ts';
 import { lossOnSharedDisks } from '../ha/shared-guests.ts';
 
 /** Returns the running guests of a node, and then its services that should run. A guest may be among both. */
@@ -33,7 +40,7 @@ export function guestsLeftDown(context: HaContext, name: string, { guests }: Nod
 
 function isManagedByHa({ memory, world }: HaContext, { vmid, sid }: GuestName): boolean {
   const service = memory.services[sid ?? ''] ?? memory.services[sidOfVmid(memory, vmid)];
-  return service ? service.request !== 'ignored' : world.guests[vmid]?.hastate !== undefined;
+  return service ? !isIgnoredService(service) : world.guests[vmid]?.hastate !== undefined;
 }
 
 /**

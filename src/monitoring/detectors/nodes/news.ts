@@ -6,6 +6,7 @@ import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { agePart, vmidAndName } from '../../../core/text/parts.ts';
 import { followEndangeredJobs, noteHaSwitchesOfOutage } from '../ha/aftermath.ts';
+import { endFailoversOfRecovered } from '../ha/end-move.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
 import { nodeOutageWording, SPLIT_OFF } from './alert-text.ts';
 import { isCutOff, isGraceOver } from './evidence.ts';
@@ -23,6 +24,7 @@ const JOINS_WITHIN = 60;
 export function reportNodeOutage(context: HaContext, name: string, node: NodeMemory, outage: NodeOutageMemory): void {
   const isMaintenance = outage.kind === 'node-maintenance';
   if (!isMaintenance) noteGuestsRecoveredByHand(context, name, outage);
+  endFailoversOfRecovered(context, name, outage);
   noteHaSwitchesOfOutage(context, name);
   followEndangeredJobs(context, name, outage.rescue);
   const isSplitOff = !isMaintenance && context.world.isSplitOff?.(name) === true;
