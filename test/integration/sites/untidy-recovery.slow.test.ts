@@ -193,8 +193,10 @@ test('a node fails, and a second one after it has returned', LONG, async () => {
   expect(count(outcome)).toEqual({ approval: 6, root: 5, none: 4 });
   await bringNodeBack(world, 'pve2', outcome);
   await world.oscar.reads('Left to do', `vm-${VMIDS.privileged}-disk-0`);
-  await world.oscar.reads('Resolved: pve2 is back');
-  expect(world.oscar.sees().join('\n')).not.toMatch(/No longer seen: pve2|Failover from pve[13]|shop from pve[13]/);
+  await world.oscar.reads('107 shop, recovered on pve3');
+  expect(world.oscar.sees().join('\n')).not.toMatch(
+    /No longer seen: pve2|NOT started again|Failover from pve[13]|shop from pve[13]/,
+  );
   if (!IS_FULL_RUN) return;
   await bringNodeBack(world, 'pve1', await loseNode(world, 'pve1'));
 });

@@ -109,6 +109,8 @@ export function noteGuestsRecoveredByHand(context: HaContext, name: string, outa
       guest.isRestored = true;
       guest.dataLoss = estimateLossByRestore(memory, name, aliveAt, restore.backupAt);
     }
+    // Its restore may show before the list of guests has it on that node.
+    if (restore && guest.upAt === undefined && node !== undefined && node !== name) guest.to = node;
     // When the node returns, a moved guest may be listed as running by what that node reported before its outage.
     if (start?.node === guest.to) guest.upAt = start.upAt;
     else if (node === guest.to && status === 'running' && !memory.nodes[name]?.online) guest.upAt ??= at;

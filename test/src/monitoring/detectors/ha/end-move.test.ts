@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import type { Observation } from '../../../../../src/core/alerts/news.ts';
 import { incidentCard } from '../../../../../src/incidents/cards/card.ts';
 import { cardContext, of } from '../../../incidents/failover/failover-samples.ts';
 import { die, recover, run } from '../../node-timelines.ts';
@@ -55,7 +56,18 @@ test.each([
 });
 
 test('a restore that is found only when the node is back ends the failed failover too', () => {
-  expect(cardOf(withNodeBack(restored(givenUp(), isAway))).title).toBe('Resolved: ovh2 is back after its failover');
+  const line = withNodeBack(restored(givenUp(), isAway));
+  const isList = ({ endpoint }: Observation) => Number(endpoint === '/cluster/resources');
+  line.observations.sort((a, b) => a.at - b.at || isList(a) - isList(b));
+  expect(cardOf(line).title).toBe('Resolved: ovh2 is back after its failover');
+});
+
+test('a restore that is listed among the tasks first is followed to its node', () => {
+  const line = givenUp().service('ct:103', IGNORED);
+  task(line, 'vzrestore', 'ovh3', 360, 480);
+  line.until(480).service('ct:103', { node: 'ovh3' }).guests[103]!.status = 'running';
+  task(line, 'vzstart', 'ovh3', 480, 485);
+  expect(cardOf(line.until(600)).title).toBe('Failover from ovh2: 103 shop runs on ovh3');
 });
 
 test('a restored guest that does not start is down, and its alert ends without proof', () => {
