@@ -36,6 +36,8 @@ describe('backup test', () => {
     expect(card).toContain('Its services were not checked: the bot has no SSH access to ovh3');
     expect(world.simulator.effects.all.map(({ kind, id }) => `${kind} ${id}`)).toEqual([
       'restore 100',
+      // Proxmox VE 9.3 gives a copy its own identity only with `unique`, after which its network cards are set.
+      'config 100',
       'start 100',
       'stop 100',
       'destroy 100',
