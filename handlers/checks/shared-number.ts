@@ -1,4 +1,5 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
+import { lostClusterOf } from '../../src/core/recovery/lost-cluster.ts';
 
 const UNREAD =
   'Not checked: another cluster, which does not answer. If it has the same backup storage, it may use this number too.';
@@ -10,7 +11,9 @@ const UNREAD =
 export const sharedNumberCheck = defineCheck({
   name: 'shared-number',
   kinds: ['create'],
-  async inspect(changes, { everything }) {
+  async inspect(changes, { everything, plan }) {
+    // On a spare it is the same guest. The check of pruning says what a job here would delete.
+    if (lostClusterOf(plan)) return {};
     const shared = await everything.sharedVmids?.();
     const risks = changes.flatMap(({ vmid }) => {
       const storage = shared?.storageByVmid.get(vmid);

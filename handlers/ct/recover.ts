@@ -1,3 +1,4 @@
+import { withRecoveryOnSpare } from '../guest/recover/on-spare/command.ts';
 import { recoverWithWayBack } from '../guest/recover/with-way-back.ts';
 
-export const ctRecover = recoverWithWayBack('lxc');
+export const ctRecover = withRecoveryOnSpare(recoverWithWayBack('lxc'));

@@ -106,6 +106,13 @@ export const targetOption = defineOption({
   read: labelReader('the name of a node'),
 });
 
+export const lostClusterOption = defineOption<string>({
+  summary: 'Another cluster, of which no node answers: restore its guests here',
+  example: 'lost:prod',
+  completes: 'cluster',
+  read: (text) => ({ value: text.toLowerCase() }),
+});
+
 export const clusterOption = optional(
   defineOption({
     summary: 'Which cluster, if there are several',

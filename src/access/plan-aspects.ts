@@ -5,6 +5,7 @@ import { changesOfPlan } from '../core/changes/step-changes.ts';
 import type { PolicyAspect, PolicyResource, Relabelling } from '../core/people/policy.ts';
 import { dangerKey, type Plan, type PlanDanger } from '../core/plans/plan.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
+import { lostClusterOf } from '../core/recovery/lost-cluster.ts';
 import { accessMinutesOf } from './access-length.ts';
 import { effectsOfPlan } from './plan-effects.ts';
 import { changedGuestResource, labelsAfterPlan, requestResource, targetResource } from './policy-questions.ts';
@@ -191,6 +192,12 @@ export function decisionAspects(
   // Denying, cancelling and stopping only prevent something, so the effects of the plan do not matter to them.
   if (!letsRequestRun(action)) return aspects;
   for (const otherAction of plan.also ?? []) aspects.push(about({ ...whole, ...otherAction }));
+  // A recovery on a spare takes the data of another cluster, so the approver must count there too.
+  const lost = lostClusterOf(plan);
+  if (lost) {
+    const restore = whole.action.replace(/recover$/, 'restore');
+    for (const taken of [whole.action, restore]) aspects.push(about({ ...whole, cluster: lost.cluster, action: taken }));
+  }
   const effects = planAspects(plan, own, false)
     .filter(
       (aspect) =>

@@ -38,6 +38,8 @@ export interface IncidentMessagesParts {
   readonly outcomes?: (cluster: string) => { readonly checkedAt: number; readonly all: readonly Outcome[] } | undefined;
   readonly hasAgentAnswered?: (cluster: string, vmid: number) => boolean | Promise<boolean>;
   readonly lastSeen?: ClusterMemories['lastSeen'];
+  readonly isSilent?: ClusterMemories['isSilent'];
+  readonly remoteStorages?: ClusterMemories['remoteStorages'];
   /** Returns a guest's tags, pool and node as monitoring last saw them. */
   readonly marks?: (cluster: string, vmid: number) => GuestRoutingFacts | undefined;
   /** Returns the guests as monitoring last saw them, without templates. */

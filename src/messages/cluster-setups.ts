@@ -6,7 +6,7 @@ import { withProxmoxUrls } from '../core/chat/proxmox-links.ts';
 import type { Clock } from '../core/clock.ts';
 import type { ClusterConnection, ClusterReader } from '../core/cluster/cluster.ts';
 import type { ByHandFacts, ByHandGuest } from '../core/commands/by-hand.ts';
-import type { CardWithOffers, Command } from '../core/commands/command.ts';
+import { type CardWithOffers, type Command, commandAsUsed } from '../core/commands/command.ts';
 import { Failed } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
 import type { NodeReader } from '../core/node-program/nodes.ts';
@@ -175,7 +175,9 @@ export class ClusterSetups {
     { command, options }: CommandUse,
     guest: ByHandGuest | undefined,
   ): BlockedUse | undefined {
-    const obstacle = findSetupObstacle(command, this.#setup(cluster));
+    const named = options['cluster'] ?? '';
+    const setup = this.#setup(this.#parts.clusters.has(named) ? named : cluster);
+    const obstacle = findSetupObstacle(commandAsUsed(command, options), setup);
     if (!obstacle || obstacle.isOfCluster) return obstacle && { obstacle, byHand: undefined };
     // Only what an option accepts can get into a line. The rest counts as not given.
     const values = Object.entries(command.options).map(([name, { schema }]) => [

@@ -18,16 +18,18 @@ export async function planForGuests(
   context: PlanContext,
   { checks, registry }: Pick<PlanningParts, 'checks' | 'registry'>,
 ): Promise<Plan> {
-  const split = ((await command.splitByGuest?.(values, context)) ?? []).map((one) => ({ ...one, command }));
+  const commandFor = ({ type }: Guest) => {
+    const own = registry.commands.get(commandForKind(command.name, type));
+    if (!own || !('plan' in own)) throw new Error(`${command.name} has no twin for ${type}`);
+    return own;
+  };
+  const parts = (await command.splitByGuest?.(values, context)) ?? [];
+  const split = parts.map((one) => ({ ...one, command: commandFor(one.guest) }));
   if (split.length > 0) return makeJointPlan(split, context, checks);
   const terms = context.previous?.members ? plannedVmids(context.previous).map(String) : values['vmid'];
   if (!command.severalGuests || !Array.isArray(terms)) return makeCheckedPlan(command, values, context, checks);
   context.everything.readAhead?.();
-  const members = (await findSelectedGuests(terms, context.reader, command)).map((guest) => {
-    const own = registry.commands.get(commandForKind(command.name, guest.type));
-    if (!own || !('plan' in own)) throw new Error(`${command.name} has no twin for ${guest.type}`);
-    return { command: own, values: { ...values, vmid: String(guest.vmid) }, guest };
-  });
+  const members = (await findSelectedGuests(terms, context.reader, command)).map((guest) => ({ command: commandFor(guest), values: { ...values, vmid: String(guest.vmid) }, guest }));
   if (command.action.endsWith('.recover') && values['seen'] && !context.previous)
     await assertOneNodeIsOff(members, context);
   return makeJointPlan(members, context, checks);

@@ -146,6 +146,8 @@ function clusterOptions(call: RouteCall): ApiRow {
   return { 'allowed-tags': allowedTags(call), description: '', mac_prefix: 'BC:24:11', ...call.world.state.options };
 }
 
+const firewallOptions = ({ world }: RouteCall): ApiRow => (world.state.isFirewallOn ? { enable: 1 } : {});
+
 const listCorosyncNodes = (call: RouteCall) =>
   [...call.world.nodes.values()].map((node) => ({
     node: node.name,
@@ -197,6 +199,7 @@ export const clusterRoutes: ApiRoute[] = [
   { method: 'GET', path: '/cluster/nextid', rules: { vmid: optionalParam(vmidParam) }, run: nextId },
   { method: 'GET', path: '/cluster/tasks', rules: {}, run: clusterTasks },
   { method: 'GET', path: '/cluster/options', rules: {}, run: clusterOptions },
+  { method: 'GET', path: '/cluster/firewall/options', rules: {}, checkRights: requireSysAudit, run: firewallOptions },
   { method: 'GET', path: '/cluster/config/nodes', rules: {}, checkRights: requireSysAudit, run: listCorosyncNodes },
   { method: 'GET', path: '/cluster/config/qdevice', rules: {}, checkRights: requireSysAudit, run: qdeviceStatus },
   { method: 'GET', path: '/cluster/config/totem', rules: {}, checkRights: requireSysAudit, run: totemConfig },

@@ -269,6 +269,8 @@ export interface ClusterState {
   keptConfigs: KeptConfig[];
   /** The text of each guest's firewall file. A backup holds it, and no rule has an effect. */
   firewalls: Map<number, string>;
+  /** The switch of the datacenter. It has no effect either. */
+  isFirewallOn?: boolean;
   guests: Map<number, SimulatedGuest>;
   jobs: Map<string, SimulatedReplicationJob>;
   ha: {

@@ -54,6 +54,9 @@ export async function newerBackupThanReplica(
 const BYTES_PER_SECOND = 125e6;
 const SECONDS_BESIDE_UNPACKING = MINUTE / 2;
 
+export const expectedRestoreSeconds = (backup: Backup, archived: ChosenRestore['archived']): number =>
+  Math.ceil(unpackedSize(backup, archived) / BYTES_PER_SECOND + SECONDS_BESIDE_UNPACKING);
+
 export async function planRestore(
   listed: Guest,
   chosen: ChosenRestore,
@@ -95,7 +98,7 @@ export async function planRestore(
       ...(staysIgnored && { ignoredInHa: true }),
     },
     recovery: { source: 'backup', startOrder: setup.startup },
-    expectedSeconds: Math.ceil(unpackedSize(backup, archived) / BYTES_PER_SECOND + SECONDS_BESIDE_UNPACKING),
+    expectedSeconds: expectedRestoreSeconds(backup, archived),
     guards: [`restore:${to}`],
     observations: [
       { label: lostPool ? 'Why' : `Why ${from} is off`, value: proven.proof, stands: 'in-summary' },
@@ -161,7 +164,7 @@ function haDangers(staysIgnored: boolean | undefined, from: string): readonly Pl
   return staysIgnored ? [{ code: 'ha-ignores', says }] : [];
 }
 
-function describeBackupAge({ at }: Pick<Backup, 'at'>, { clock, zone }: PlanContext): string {
+export function describeBackupAge({ at }: Pick<Backup, 'at'>, { clock, zone }: PlanContext): string {
   return `${formatDayNear(toMs(at), clock.now(), zone)}, ${formatAge(Math.max(0, toSeconds(clock.now()) - at))} ago`;
 }
 

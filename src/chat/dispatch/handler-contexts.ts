@@ -145,6 +145,7 @@ export class HandlerContexts {
     return {
       alerts,
       lastSeen: (cluster) => visibleLastSeen(cluster, { person, place }, this.#parts),
+      isSilent: (cluster) => this.#parts.memories.isSilent(cluster),
       sight: viewerOf(person, place, this.#parts).sight,
       coversHiddenGuests: (id) => this.coversHiddenGuests(id, person, place),
       othersOnCard: async (alert) => {

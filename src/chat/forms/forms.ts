@@ -12,7 +12,7 @@ import type {
   FilledForm,
   IncomingCommand,
 } from '../../core/chat/chat.ts';
-import { shownCommandName } from '../../core/commands/command.ts';
+import { commandAsUsed, shownCommandName } from '../../core/commands/command.ts';
 import { Failed, type Failure } from '../../core/failure.ts';
 import { storedRecords } from '../../core/store/kept-records.ts';
 import type { StoredOffer } from '../../core/store/store.ts';
@@ -117,7 +117,7 @@ export class ChatForms {
     const emptyOptions = menuEntry(command).options.filter(({ name }) => offer.options[name] === '');
     if (emptyOptions.length === 0) return undefined;
     // The button may be from before the set-up changed.
-    if (await this.#parts.setups.currentObstacle(offer.cluster, command)) return undefined;
+    if (await this.#parts.setups.currentObstacle(offer.cluster, commandAsUsed(command, offer.options))) return undefined;
     const { store, clock } = this.#parts;
     const words = await command.buttonForm?.(offer.options, {
       alert: (id) => store.incident(id),

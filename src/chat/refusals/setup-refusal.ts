@@ -1,3 +1,4 @@
+import { commandAsUsed } from '../../core/commands/command.ts';
 import { missingOptions, type ParsedCommand } from '../../commands/parse.ts';
 import { adviceLines } from '../../core/alerts/advice.ts';
 import type { Card, CardText } from '../../core/chat/card.ts';
@@ -26,7 +27,7 @@ type Parts = Pick<ChatParts, 'clusters' | 'planning' | 'setups'>;
 /** Somebody who may not see the cluster learns nothing of its set-up: the policies refuse them. */
 export async function obstacleToCommand(asked: Asked, { planning, setups }: Parts): Promise<SetupObstacle | undefined> {
   const { cluster, parsed, person, place } = asked;
-  const { command } = parsed;
+  const command = commandAsUsed(parsed.command, parsed.options);
   if (initStepsFor(command).length === 0) return undefined;
   const obstacle = await setups.currentObstacle(cluster, command);
   if (!obstacle || !planning.visibleClusters(person, place).includes(cluster)) return undefined;

@@ -19,6 +19,7 @@ import type { ChatParts } from '../dependencies.ts';
 import type { HandlerContexts } from '../dispatch/handler-contexts.ts';
 import { lineForBackupServer } from './backup-server-word.ts';
 import { selectGuestsOfNode } from './guests-of-node.ts';
+import { toRecoveryOnSpare } from './lost-guests.ts';
 import { selectGuests } from './select-guests.ts';
 
 /** Where the guests and nodes come from. A silent cluster has only what was last seen. */
@@ -66,10 +67,11 @@ export const needsLookUp = ({ command, options }: ParsedCommand): boolean =>
 export async function toLongForm(
   parsed: ParsedCommand,
   { person, place, cluster = '' }: Asker,
-  { clusters, config, memories, planning, registry }: ChatParts,
+  parts: ChatParts,
   contexts: HandlerContexts,
   seen?: LastSeenCluster,
 ): Promise<ParsedCommand> {
+  const { clusters, config, memories, planning, registry } = parts;
   const { command, options } = parsed;
   if (!needsLookUp(parsed)) return parsed;
   const root = commandPrefixAt(place, config);
@@ -81,6 +83,11 @@ export async function toLongForm(
   const { vmid } = values;
   const reader = connection.reader();
   const view = planning.viewFor(person, place, reader);
+  if (command.action.endsWith('.recover')) {
+    const here = { asker: { person, place }, view, root };
+    const onSpare = await toRecoveryOnSpare(parsed, [vmid].flat().map(asText), here, parts);
+    if (onSpare) return onSpare;
+  }
   if (Array.isArray(vmid)) {
     const askedAt = performance.now();
     reader.readAhead?.();

@@ -1,4 +1,5 @@
 import type { BackupServerFacts } from '../backups/backup-server-report.ts';
+import type { RemoteStorage } from '../backups/backups.ts';
 import type { Guest, GuestType, Node } from './cluster.ts';
 import type { GuestTraffic } from './guest-traffic.ts';
 
@@ -62,5 +63,6 @@ export interface ClusterMemories {
   readonly isSilent: (cluster: string) => boolean;
   /** The rates of the guests that ran during the last two polls. */
   readonly traffic?: (cluster: string) => readonly GuestTraffic[];
+  readonly remoteStorages?: (cluster: string) => readonly RemoteStorage[] | undefined;
   readonly backupServers?: (cluster: string) => BackupServerFacts | undefined;
 }

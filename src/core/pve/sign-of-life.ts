@@ -1,8 +1,8 @@
 import type { ClusterReader } from '../cluster/cluster.ts';
 import { Failed } from '../failure.ts';
 import type { NodeReader } from '../node-program/nodes.ts';
-import { asNeeded } from '../waiting/bystanders.ts';
-import { firstAnswer } from '../waiting/within.ts';
+import { asNeeded, outsideDeadline } from '../waiting/bystanders.ts';
+import { firstAnswer, within } from '../waiting/within.ts';
 
 /** A node may still be running its guests if it is a `member` of the cluster, or if it is cut off but still answers. */
 export type SignOfLife = 'member' | 'at its API' | 'over SSH';
@@ -22,6 +22,33 @@ export async function findSignOfLife(
   const byApi = async () => ((await cluster.stillAnswers(node)) ? 'at its API' : undefined);
   const bySsh = async () => (nodes.has(node) && (await answersLogin(node, nodes)) ? 'over SSH' : undefined);
   return asNeeded(() => wait(node, firstAnswer([byApi(), bySsh()])));
+}
+
+/** A machine that is off does not refuse a connection, it only stays silent. Its guests are down while the bot waits. */
+const CLUSTER_SILENCE_MS = 3000;
+
+/** The same for a whole cluster, whose `nodes` only monitoring remembers. */
+export function findSignOfCluster(
+  nodes: readonly string[],
+  cluster: Pick<ClusterReader, 'nodes'>,
+  ssh: Pick<NodeReader, 'has' | 'quorumFacts'>,
+): Promise<SignOfLife | undefined> {
+  const byApi = async () => ((await answersAtApi(cluster)) ? 'at its API' : undefined);
+  const bySsh = async (node: string) => (ssh.has(node) && (await answersLogin(node, ssh)) ? 'over SSH' : undefined);
+  const ask = () => firstAnswer<SignOfLife>([byApi(), ...nodes.map(bySsh)]);
+  return within(CLUSTER_SILENCE_MS, outsideDeadline(ask));
+}
+
+/** A refused token or another certificate is an answer too. An error of 500 or more may be that of a proxy. */
+async function answersAtApi(cluster: Pick<ClusterReader, 'nodes'>): Promise<boolean> {
+  try {
+    await cluster.nodes();
+    return true;
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    const { reason, status = 0 } = error.failure;
+    return reason === 'certificate' || (status >= 400 && status < 500);
+  }
 }
 
 /** A node that refuses the login, or shows another host key, is running too. */

@@ -16,7 +16,8 @@ import type { KeepOffOrders } from '../keep-off-orders.ts';
 import { hasSeverityAtLeast } from '../kinds.ts';
 import { findMessageHold, type MessageFacts } from '../muting/stages.ts';
 import { findOpenOutage, maySeemToEnd } from '../open-outages.ts';
-import { withOtherClusterNamed } from '../other-cluster.ts';
+import { mayNameClusterAt, withOtherClusterNamed } from '../other-cluster.ts';
+import { withSpareOffers } from '../spare-offers.ts';
 import type { IncidentMessagesParts } from '../parts.ts';
 import { routeQuietUntil } from '../quiet-hours.ts';
 import { readRequestsAtWork } from '../requests-at-work.ts';
@@ -152,7 +153,9 @@ export class IncidentMessages {
   }
 
   visibleAt(incident: Incident, place: ChatPlace): Incident {
-    const named = withOtherClusterNamed(incident, this.#parts.config, place);
+    const { config } = this.#parts;
+    const offering = withSpareOffers(incident, config.clusters, this.#parts, (name) => mayNameClusterAt(config, name, place));
+    const named = withOtherClusterNamed(offering, config, place);
     return alertToPost(named, sightAt(this.#parts, incident.cluster, place));
   }
 

@@ -2,6 +2,7 @@ import type { CardText } from '../../core/chat/card.ts';
 import { lengthOfLines } from '../../core/chat/card-limits.ts';
 import type { Plan } from '../../core/plans/plan.ts';
 import { BOOT_WAIT_BEFORE_NEXT_MINUTES, rebootAwaitedBy } from '../../core/plans/power-results.ts';
+import { lostClusterOf } from '../../core/recovery/lost-cluster.ts';
 import { cardTextAsString } from '../../core/text/card-text.ts';
 import { fillSlots, nameGuests, numberGuests, sayOnce } from '../../core/text/say-once.ts';
 import { triesEveryGuest } from '../../runs/locks.ts';
@@ -52,9 +53,10 @@ export function joinContents(
       fillSlots({ guest, says }, { guest: `${members.length} guests` }) === `${joint.title} on ${guest.node ?? ''}`,
   );
   if (isLong) order = [areNamesLong ? numberGuests(guests) : names, ...(differOnlyInNode ? [] : titles)];
-  const goesOn = triesEveryGuest(joint) || isJointRecovery({ plan: joint });
+  const isOnSpare = lostClusterOf(joint) !== undefined;
+  const goesOn = isOnSpare || triesEveryGuest(joint) || isJointRecovery({ plan: joint });
   const onFailure = goesOn ? 'If one fails, the rest still follow.' : 'A failure stops the rest.';
-  const goTogether = members.some(({ plan }) => plan.recovery && plan.recovery.source !== 'shared');
+  const goTogether = !isOnSpare && members.some(({ plan }) => plan.recovery && plan.recovery.source !== 'shared');
   const how = goTogether ? 'Several at a time, by their start order.' : 'One after the other, in this order.';
   const heading = members.length > 1 ? [`${how} ${onFailure}`] : [];
   if (joint.steps.slice(0, -1).some(rebootAwaitedBy))

@@ -8,6 +8,7 @@ import { type Failure, failure, type PlainFailure, plainFailure } from '../../co
 import { hasMissedSetTime, lastTurnOf } from '../../core/plans/due.ts';
 import { endsTemporaryStep, type PlannedStep } from '../../core/plans/plan.ts';
 import { formatSetTime } from '../../core/plans/set-time.ts';
+import { lostClusterOf } from '../../core/recovery/lost-cluster.ts';
 import { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
 import { throwIfInterrupted } from '../abort-signal.ts';
 import { isJointRecovery } from '../queue.ts';
@@ -103,7 +104,8 @@ export class PartChecks {
       return { kind: 'again', note: refusal.why };
     }
     const note = [`stopped by a new check. ${why}`, refusal.next && `Next: ${refusal.next}`].filter(Boolean).join('\n');
-    const sparesOthers = isIndependent || (isJointRecovery(request) && refusal.kind !== 'no-quorum');
+    const goesOn = isJointRecovery(request) || lostClusterOf(request.plan) !== undefined;
+    const sparesOthers = isIndependent || (goesOn && refusal.kind !== 'no-quorum');
     if (sparesOthers && refusal.kind !== 'forbidden') return { kind: 'refused', note, by: 'check' };
     this.#stop = { kind: 'stop', note, by: 'check' };
     return this.#stop;

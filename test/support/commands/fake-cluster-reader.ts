@@ -429,6 +429,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       };
     },
     packageVersion: async () => undefined,
+    isFirewallOn: async () => false,
     maxWorkers: async () => 4,
     nextIdRule: async () => world.nextIdRule,
     failedThinPools: async (node) => world.failedThinPools?.[node] ?? [],

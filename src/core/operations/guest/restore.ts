@@ -1,3 +1,4 @@
+import type { LostCluster } from '../../recovery/lost-cluster.ts';
 import { asText } from '../../basics/json.ts';
 import { toMs } from '../../basics/time-units.ts';
 import { createChange, WHEN_RESTORED } from '../../changes/common-changes.ts';
@@ -19,8 +20,11 @@ import { destroyCreatedGuest, probeCreation } from './creation.ts';
 
 declare module '../../plans/probe.ts' {
   interface Probes {
-    /** A guest was restored under a free number. With `isRecovery`, its failed node keeps its old config and disks. */
-    'guest-restored': GuestLocation & { readonly isRecovery?: true };
+    /**
+     * A guest was restored under a free number. With `isRecovery`, its failed node keeps its old config and disks. With
+     * `lostIn` it ran in another cluster, and is restored and started only while that stays silent.
+     */
+    'guest-restored': GuestLocation & { readonly isRecovery?: true; readonly lostIn?: LostCluster };
     /** A guest was restored over itself. `identity` means the same as in `guest-gone`. */
     'guest-replaced': GuestLocation & { readonly identity: string };
     /** The guest has not been started since the step in question, so a backup from then holds all its data. */
@@ -92,11 +96,11 @@ export const RESTORE_GUEST = {
     NETWORK_PRIVILEGE,
   ],
   byHand: inProxmox('restore it', 'under Backups of the storage'),
-  changes({ vmid, node, type, isRecovery }, { given }) {
+  changes({ vmid, node, type, isRecovery, lostIn }, { given }) {
     const facts = { vmid, node, type, backup: backupIn(given), given };
-    if (!isRecovery) return [createChange(facts)];
-    // The guest stays the same one, and nothing of it is deleted.
     const countsAs = [{ ...disruptive('{guest}.restore'), needsPermit: true as const }];
+    if (!isRecovery) return [createChange(facts, lostIn ? countsAs : [])];
+    // The guest stays the same one, and nothing of it is deleted.
     return [{ ...facts, kind: 'replace', does: ['adds-size'], may: WHEN_RESTORED, countsAs }];
   },
   guard: null,

@@ -1,0 +1,64 @@
+import { asLeftOut } from '../../../../src/core/changes/joint-text.ts';
+import type { ChangeCommand, CommandOption, PlanContext } from '../../../../src/core/commands/command.ts';
+import { Failed, fail, refusingAs } from '../../../../src/core/failure.ts';
+import type { AnyIntent, Plan } from '../../../../src/core/plans/plan.ts';
+import { guestLabel } from '../../../../src/core/pve/guest-label.ts';
+import { lostClusterOption, optional } from '../../../options/index.ts';
+import type { RecoverOptions } from '../command.ts';
+import { linesAfterRecovery, previewOnSpare, progressOnSpare, resultOnSpare } from './cards.ts';
+import { isSparePlan, type SpareIntent } from './intent.ts';
+import { planOnSpare } from './plan.ts';
+import { assertClusterIsOff, readLostCluster } from './proof.ts';
+
+type Options = RecoverOptions & { readonly lost: CommandOption<string | undefined> };
+
+/** With `lost:`, `recover` takes the guests of another cluster. The chat fills that in for `recover virt1 cluster:spare`. */
+export function withRecoveryOnSpare(recover: ChangeCommand<RecoverOptions, AnyIntent>): ChangeCommand<Options, AnyIntent> {
+  const { needsSsh, options } = recover;
+  const areOnSpare = (plans: readonly Plan[]) => plans.every(isSparePlan);
+  return {
+    ...recover,
+    options: { ...options, lost: optional(lostClusterOption) },
+    needsSsh: { ...(typeof needsSsh === 'object' && needsSsh), unlessOption: 'lost' },
+    async splitByGuest(wanted, context) {
+      if (wanted.lost === undefined) return [];
+      if (wanted.from !== undefined)
+        fail('bad-input', {
+          what: 'No guest was recovered',
+          why: 'from: is for a guest of this cluster',
+          next: 'leave it out, or choose the backup with restore',
+        });
+      const lost = await readLostCluster(wanted.lost, context);
+      const guests = [wanted.vmid].flat().map((term) => lost.findGuest(term));
+      const [approved] = context.previous?.members ?? [];
+      const { lastSeenAt }: Partial<SpareIntent> = approved?.intent ?? {};
+      const vmids = guests.map(({ vmid }) => vmid);
+      await assertClusterIsOff(lost, { seen: wanted.seen, vmids, approvedLastSeenAt: lastSeenAt }, context);
+      return guests.map((guest) => ({ guest, values: { ...wanted, vmid: String(guest.vmid) } }));
+    },
+    async plan(wanted, context) {
+      if (wanted.lost === undefined) return recover.plan(wanted, context);
+      const lost = await readLostCluster(wanted.lost, context);
+      const guest = lost.findGuest(wanted.vmid);
+      const request = { lost, seen: wanted.seen ?? '', target: wanted.target };
+      try {
+        return await refusingAs(`${guestLabel(guest)} was not recovered`, () =>
+          planOnSpare(guest, request, context as PlanContext<SpareIntent>),
+        );
+      } catch (error) {
+        if (!(error instanceof Failed) || error.failure.needless) throw error;
+        throw asLeftOut(error);
+      }
+    },
+    preview: (plan) => (isSparePlan(plan) ? previewOnSpare(plan) : recover.preview(plan)),
+    previewOfSeveral: (plans) => (areOnSpare(plans) ? {} : (recover.previewOfSeveral?.(plans) ?? {})),
+    result: (plan, run) => (isSparePlan(plan) ? resultOnSpare(plan, run) : recover.result(plan, run)),
+    resultOfSeveral(done) {
+      const plans = done.map(({ plan }) => plan);
+      const card = areOnSpare(plans) ? { lines: linesAfterRecovery(plans) } : recover.resultOfSeveral?.(done);
+      return { title: '', tone: 'good', ...card };
+    },
+    failedResult: (plan, run) => (isSparePlan(plan) ? undefined : recover.failedResult?.(plan, run)),
+    progress: (plan, run) => (isSparePlan(plan) ? progressOnSpare(plan, run) : recover.progress?.(plan, run)),
+  };
+}
