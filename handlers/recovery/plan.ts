@@ -3,6 +3,7 @@ import { defineCommand } from '../../src/core/commands/command.ts';
 import { lastSeenCopies } from '../cluster/last-seen/cards.ts';
 import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
 import { readRecoveryState } from './forecast/cluster-state.ts';
+import { withSpareForecasts } from './forecast/on-spares.ts';
 import { recoveryPlanCard } from './page/card.ts';
 import { buildRecoveryPlan } from './page/page.ts';
 import { brokenSystemLines } from './page/systems-section.ts';
@@ -19,7 +20,8 @@ export const recoveryPlan = defineCommand({
     const { alerts, asker, may, reader } = context;
     const systems = may('system.show') ? await alerts.systems(reader.name) : [];
     const outcomes = await context.alerts.outcomes(context.reader.name);
-    const state = await readRecoveryState(context, systems, await readVisibleZfsCopies(context), outcomes);
+    const own = await readRecoveryState(context, systems, await readVisibleZfsCopies(context), outcomes);
+    const state = await withSpareForecasts(own, context.spares);
     const { keepOff } = await alerts.orders(reader.name);
     const card = await recoveryPlanCard(await buildRecoveryPlan({ ...state, seenBy: asker.name, keepOff }));
     const broken = brokenSystemLines(state);

@@ -8,6 +8,7 @@ import { canonicalJson, formatStamp } from '../../src/core/plans/plan.ts';
 import { formatDate } from '../../src/core/text/format.ts';
 import { inSlices } from '../../src/core/waiting/slices.ts';
 import { readRecoveryState } from '../recovery/forecast/cluster-state.ts';
+import { withSpareForecasts } from '../recovery/forecast/on-spares.ts';
 import { recoveryPlanCard, recoveryPlanInShort } from '../recovery/page/card.ts';
 import { describeRecoveryChanges, recoveryEntries, vmidsOfEntries } from '../recovery/page/changes.ts';
 import { buildRecoveryPlan } from '../recovery/page/page.ts';
@@ -68,7 +69,7 @@ async function run(context: ScheduleContext): Promise<void> {
   const state = await readRecoveryState(context, context.systems, undefined, await context.survivalOutcomes?.());
   // A guest that cannot be read just now has not changed.
   if (memory && ageMs < TOO_OLD_MS && state.members.some(({ unread }) => unread)) return;
-  const plan = await buildRecoveryPlan(state);
+  const plan = await buildRecoveryPlan(await withSpareForecasts(state, context.spares));
   const entries = await recoveryEntries(plan);
   const names = Object.keys(entries).sort();
   const shown = await hash(names.map((name) => [name, entries[name]]));
@@ -105,7 +106,7 @@ async function hash(rows: readonly unknown[]): Promise<string> {
 }
 
 /** It takes a few requests, however many guests there are. What only a guest's configuration shows is read once a day. */
-async function hashOverview({ reader, systems }: ScheduleContext): Promise<string> {
+async function hashOverview({ reader, spares, systems }: ScheduleContext): Promise<string> {
   const [guests, jobs, homes, services] = await Promise.all([
     reader.guests(),
     reader.replicationJobs(),
@@ -118,5 +119,6 @@ async function hashOverview({ reader, systems }: ScheduleContext): Promise<strin
     ...homes.map(({ sid, nodes, strict }) => [sid, nodes.map(({ name, priority }) => `${name}:${priority}`), strict]),
     ...services.map(({ sid, requested = '' }) => [sid, requested]),
     ...systemRecoveryNotes(systems),
+    ...(spares?.() ?? []).map(({ name }) => name),
   ]);
 }

@@ -196,7 +196,8 @@ export function decisionAspects(
   const lost = lostClusterOf(plan);
   if (lost) {
     const restore = whole.action.replace(/recover$/, 'restore');
-    for (const taken of [whole.action, restore]) aspects.push(about({ ...whole, cluster: lost.cluster, action: taken }));
+    for (const taken of [whole.action, restore])
+      aspects.push(about({ ...whole, cluster: lost.cluster, action: taken }));
   }
   const effects = planAspects(plan, own, false)
     .filter(

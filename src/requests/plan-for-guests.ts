@@ -29,7 +29,11 @@ export async function planForGuests(
   const terms = context.previous?.members ? plannedVmids(context.previous).map(String) : values['vmid'];
   if (!command.severalGuests || !Array.isArray(terms)) return makeCheckedPlan(command, values, context, checks);
   context.everything.readAhead?.();
-  const members = (await findSelectedGuests(terms, context.reader, command)).map((guest) => ({ command: commandFor(guest), values: { ...values, vmid: String(guest.vmid) }, guest }));
+  const members = (await findSelectedGuests(terms, context.reader, command)).map((guest) => ({
+    command: commandFor(guest),
+    values: { ...values, vmid: String(guest.vmid) },
+    guest,
+  }));
   if (command.action.endsWith('.recover') && values['seen'] && !context.previous)
     await assertOneNodeIsOff(members, context);
   return makeJointPlan(members, context, checks);

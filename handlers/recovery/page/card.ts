@@ -11,6 +11,7 @@ import { servedStorageLines } from './backups-section.ts';
 import { comebackLines } from './comebacks.ts';
 import { toHtml, toMarkdown } from './document.ts';
 import { offlineNodeNames, type RecoveryPlan, recoveryPage, recoveryPlanTitle, SINGLE_NODE_ADVICE } from './page.ts';
+import { spareCardLines } from './spares-section.ts';
 
 const MAX_CHANGES = 10;
 
@@ -35,7 +36,8 @@ export async function recoveryPlanCard(plan: RecoveryPlan, changes: readonly str
   ];
   if (isSingleNode(state.membership)) {
     const next = 'Next: save or print the attached page. It says where the backups are, and which guest has none.';
-    lines.push(SINGLE_NODE_ADVICE, ...servedStorageLines(state), ...bindMountWarningOfAll(guests, 'recovery'), next);
+    lines.push(SINGLE_NODE_ADVICE, ...spareCardLines(state));
+    lines.push(...servedStorageLines(state), ...bindMountWarningOfAll(guests, 'recovery'), next);
     return { title: recoveryPlanTitle(plan), tone: 'plain', lines, files };
   }
   const doubtful = nodes.flatMap(({ byHa }) => byHa).filter(({ why }) => why !== undefined);

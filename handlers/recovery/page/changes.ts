@@ -35,6 +35,13 @@ export async function recoveryEntries({ state, nodes }: RecoveryPlan): Promise<R
       `Backup storage ${id}`,
       { says: Object.values(settings).join(' '), mark: '' },
     ]),
+    ...(state.spares ?? []).map((spare) => [
+      `Spare ${spare.cluster}`,
+      {
+        says: spare.stuck ? `it takes all but ${spare.stuck.length} of the running guests` : 'not checked',
+        mark: hashLines(spare.stuck?.map(({ guest }) => String(guest.vmid)) ?? []),
+      },
+    ]),
     ...systemRecoveryNotes(state.systems).map(({ title, recovery }) => [
       title,
       { says: 'it has a part on the page', mark: hashLines(recovery) },

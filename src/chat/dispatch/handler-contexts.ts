@@ -30,6 +30,7 @@ import { fail } from '../../core/failure.ts';
 import { redactHiddenGuestsInJson } from '../../core/people/guest-visibility.ts';
 import type { Person } from '../../core/people/person.ts';
 import type { PolicyResource } from '../../core/people/policy.ts';
+import { findSpares } from '../../core/recovery/lost-cluster.ts';
 import { readScheduleMemory } from '../../core/store/schedule-memory.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { WAS_NOT_RUN } from '../../core/text/common-words.ts';
@@ -225,6 +226,10 @@ export class HandlerContexts {
       },
       github: { keys: (login, options) => github.keys(login, options) },
       inCluster: (name) => this.readContext(command, person, place, name),
+      spares: () =>
+        findSpares(cluster ?? '', clusterNames(), this.#parts.memories).flatMap(
+          (name) => clusters.get(name)?.reader() ?? [],
+        ),
       describeAdmins: () => people.describeRoleHolders('admin'),
       factor: this.#parts.factor,
       kept,

@@ -117,7 +117,8 @@ export class ChatForms {
     const emptyOptions = menuEntry(command).options.filter(({ name }) => offer.options[name] === '');
     if (emptyOptions.length === 0) return undefined;
     // The button may be from before the set-up changed.
-    if (await this.#parts.setups.currentObstacle(offer.cluster, commandAsUsed(command, offer.options))) return undefined;
+    if (await this.#parts.setups.currentObstacle(offer.cluster, commandAsUsed(command, offer.options)))
+      return undefined;
     const { store, clock } = this.#parts;
     const words = await command.buttonForm?.(offer.options, {
       alert: (id) => store.incident(id),

@@ -1,10 +1,10 @@
-import { commandAsUsed } from '../../core/commands/command.ts';
 import { missingOptions, type ParsedCommand } from '../../commands/parse.ts';
 import { adviceLines } from '../../core/alerts/advice.ts';
 import type { Card, CardText } from '../../core/chat/card.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
 import { adviceForOneOfTwo, mayUseHa } from '../../core/cluster/regain-quorum.ts';
 import type { ByHandGuest } from '../../core/commands/by-hand.ts';
+import { commandAsUsed } from '../../core/commands/command.ts';
 import { Failed, unlessFailed } from '../../core/failure.ts';
 import type { Person } from '../../core/people/person.ts';
 import { initStepsFor, type SetupObstacle } from '../../core/site/init-steps.ts';

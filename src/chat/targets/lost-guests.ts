@@ -3,8 +3,12 @@ import { type ParsedCommand, parseStructuredCommand } from '../../commands/parse
 import type { Guest, VisibleCluster } from '../../core/cluster/cluster.ts';
 import { findNodeByName } from '../../core/cluster/find-node.ts';
 import type { LastSeenCluster, LastSeenGuest } from '../../core/cluster/last-seen.ts';
-import { commandForKind, guestsInGroup, MAX_GUESTS_PER_REQUEST } from '../../core/commands/guest-selection.ts';
-import { readGuestGroup } from '../../core/commands/guest-selection.ts';
+import {
+  commandForKind,
+  guestsInGroup,
+  MAX_GUESTS_PER_REQUEST,
+  readGuestGroup,
+} from '../../core/commands/guest-selection.ts';
 import { Failed, fail, failure } from '../../core/failure.ts';
 import { findSignOfCluster } from '../../core/pve/sign-of-life.ts';
 import { findSpares, recoverOnSpareOffer } from '../../core/recovery/lost-cluster.ts';

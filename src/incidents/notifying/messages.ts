@@ -17,7 +17,6 @@ import { hasSeverityAtLeast } from '../kinds.ts';
 import { findMessageHold, type MessageFacts } from '../muting/stages.ts';
 import { findOpenOutage, maySeemToEnd } from '../open-outages.ts';
 import { mayNameClusterAt, withOtherClusterNamed } from '../other-cluster.ts';
-import { withSpareOffers } from '../spare-offers.ts';
 import type { IncidentMessagesParts } from '../parts.ts';
 import { routeQuietUntil } from '../quiet-hours.ts';
 import { readRequestsAtWork } from '../requests-at-work.ts';
@@ -30,6 +29,7 @@ import {
   routesForIncident,
   withRouteMentions,
 } from '../routes.ts';
+import { withSpareOffers } from '../spare-offers.ts';
 import type { AlertCardContext } from '../subjects/subject.ts';
 import { alertToPost, visibleNews } from '../visible-incident.ts';
 import { CardDeliveries } from './card-deliveries.ts';
@@ -154,7 +154,9 @@ export class IncidentMessages {
 
   visibleAt(incident: Incident, place: ChatPlace): Incident {
     const { config } = this.#parts;
-    const offering = withSpareOffers(incident, config.clusters, this.#parts, (name) => mayNameClusterAt(config, name, place));
+    const offering = withSpareOffers(incident, config.clusters, this.#parts, (name) =>
+      mayNameClusterAt(config, name, place),
+    );
     const named = withOtherClusterNamed(offering, config, place);
     return alertToPost(named, sightAt(this.#parts, incident.cluster, place));
   }

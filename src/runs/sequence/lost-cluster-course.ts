@@ -27,7 +27,8 @@ export class LostClusterCourse extends RestoreListCourse {
     const { cluster, nodes } = this.#lost;
     const { clusters, ssh } = this.tools.context.parts;
     const reader = clusters.get(cluster)?.reader();
-    const sign = reader && (await findSignOfCluster(nodes, reader, ssh.get(cluster)?.reader ?? nodesWithoutSsh(cluster)));
+    const sign =
+      reader && (await findSignOfCluster(nodes, reader, ssh.get(cluster)?.reader ?? nodesWithoutSsh(cluster)));
     if (!sign) return undefined;
     this.#stoppedAt = planned;
     return `${nodes.join(' or ')} answers again ${sign}, so nothing more was begun. Guests that were started here may run twice`;

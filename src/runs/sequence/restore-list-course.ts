@@ -12,7 +12,9 @@ export class RestoreListCourse extends UsualCourse {
   readonly #left = [...this.tools.context.request.left];
 
   override get failureLines(): readonly string[] {
-    return this.tools.journal.stepRows.filter((row) => this.givesUpAfter(row)).map(({ note, says }) => `${says}: ${note}`);
+    return this.tools.journal.stepRows
+      .filter((row) => this.givesUpAfter(row))
+      .map(({ note, says }) => `${says}: ${note}`);
   }
 
   override goesOnAfter(_planned: PlannedStep, row: StoredStep): boolean {
@@ -31,9 +33,9 @@ export class RestoreListCourse extends UsualCourse {
   override isGivenUp(member: MemberPlan): boolean {
     const { journal } = this.tools;
     return journal.stepsOf(member).some(([n]) => {
- const row = journal.row(n);
- return row !== undefined && this.givesUpAfter(row);
-});
+      const row = journal.row(n);
+      return row !== undefined && this.givesUpAfter(row);
+    });
   }
 
   protected override async endTurn(member: MemberPlan): Promise<EndRun | undefined> {

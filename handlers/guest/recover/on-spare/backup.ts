@@ -24,7 +24,11 @@ export interface SpareSource {
 const MOST_OPENED = 17;
 
 /** Orders the backups of one number, the best first. `approved` stays the best, though there may be a newer one by now. */
-export function rankSpareBackups(type: Guest['type'], backups: readonly Backup[], approved?: string): readonly Backup[] {
+export function rankSpareBackups(
+  type: Guest['type'],
+  backups: readonly Backup[],
+  approved?: string,
+): readonly Backup[] {
   const usable = backups
     .filter((backup) => isBackupOfType(type, backup))
     .filter((backup) => mayBeIntactBackup(backup) && !backup.failedToUnpack)
@@ -62,7 +66,7 @@ export async function readSpareSource(
     });
   if (backups.length === 0)
     return throwRefusal('not-found', {
-      why: 'No storage here shows a backup of it',
+      why: 'No storage of the spare shows a backup of it',
       next: 'if it has one, add its storage here, with a user who has Datastore.Read on that namespace',
     });
   return throwRefusal('conflict', {

@@ -13,7 +13,9 @@ import { assertClusterIsOff, readLostCluster } from './proof.ts';
 type Options = RecoverOptions & { readonly lost: CommandOption<string | undefined> };
 
 /** With `lost:`, `recover` takes the guests of another cluster. The chat fills that in for `recover virt1 cluster:spare`. */
-export function withRecoveryOnSpare(recover: ChangeCommand<RecoverOptions, AnyIntent>): ChangeCommand<Options, AnyIntent> {
+export function withRecoveryOnSpare(
+  recover: ChangeCommand<RecoverOptions, AnyIntent>,
+): ChangeCommand<Options, AnyIntent> {
   const { needsSsh, options } = recover;
   const areOnSpare = (plans: readonly Plan[]) => plans.every(isSparePlan);
   return {

@@ -22,9 +22,9 @@ export interface SpareRefusal {
 }
 
 export function judgeOnSpare({ comeback, holder, obstacles, takenAddress }: SpareFacts): SpareRefusal | undefined {
-  if (holder === 'stranger') return { why: 'Another guest has its number here', root: 'number' };
+  if (holder === 'stranger') return { why: 'Another guest has its number', root: 'number' };
   if (holder !== 'nobody' && holder.status !== 'stopped') return { why: 'It runs here already', isNeedless: true };
-  if (takenAddress) return { why: `Another guest has its address ${takenAddress} here`, root: 'settings' };
+  if (takenAddress) return { why: `Another guest has its address ${takenAddress}`, root: 'settings' };
   if (obstacles.every((obstacle) => obstacle !== undefined))
     return { why: [...new Set(obstacles)].join('. '), root: 'settings' };
   if (comeback.way === 'approval' || comeback.way === 'ha') return undefined;

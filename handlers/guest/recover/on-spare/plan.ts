@@ -38,17 +38,27 @@ export interface SpareRequest {
 }
 
 /** `atHome` is the guest as monitoring last saw it. The asker may see it there, and so its backups here. */
-export async function planOnSpare(atHome: Guest, request: SpareRequest, context: Context): Promise<PlanBody<SpareIntent>> {
+export async function planOnSpare(
+  atHome: Guest,
+  request: SpareRequest,
+  context: Context,
+): Promise<PlanBody<SpareIntent>> {
   const { asker, everything, joint, previous, reader, zone } = context;
   const { lost, seen, target } = request;
   const prospect = await readSpareProspect(atHome, lost.name, everything, previous?.intent.backup);
   const { archived, backup, refusal, twin } = prospect;
   if (refusal) await leaveOut(atHome, refusal, prospect, lost, context);
   const { type, vmid } = atHome;
-  assertNotReserved(context, `vmid/${reader.name}/${vmid}`, `the number ${vmid}`, 'wait for that request, or cancel it');
+  assertNotReserved(
+    context,
+    `vmid/${reader.name}/${vmid}`,
+    `the number ${vmid}`,
+    'wait for that request, or cancel it',
+  );
   const aside = twin && (await rehearseSettingTwinAside(twin, prospect, lost, context));
   const places = prospect.places.filter(({ node }) => node.toLowerCase() === (target ?? node).toLowerCase());
-  if (places.length === 0) throwRefusal('conflict', { why: 'That node cannot read its backup', next: 'leave target: out' });
+  if (places.length === 0)
+    throwRefusal('conflict', { why: 'That node cannot read its backup', next: 'leave target: out' });
   const { place, risks } = await placeRestore(type, places, { approved: previous?.intent.node, ofReplicas: [] }, joint);
 
   const { node } = place;
@@ -62,7 +72,8 @@ export async function planOnSpare(atHome: Guest, request: SpareRequest, context:
   const lostIn = { cluster: lost.name, nodes: lost.nodes.map(({ name }) => name).sort() };
   const made = formatIsoDateTime(toMs(backup.at), zone).slice(0, 16);
   const description = `Restored from its backup of ${made} for ${asker.id} by Bascule`;
-  const stoppedTwin = twin && aside && (await withOldDrive(guest, { aside, volumes: twin.volumes }, place, prospect, context));
+  const stoppedTwin =
+    twin && aside && (await withOldDrive(guest, { aside, volumes: twin.volumes }, place, prospect, context));
   const intent: SpareIntent = {
     ...{ guest: guestLabel(guest), node, type, vmid, name: guest.name, backup: backup.volid, at: backup.at },
     ...{ start: true, back: true, lost: lostIn, home: atHome.node, lastSeenAt: lost.at },
@@ -83,7 +94,11 @@ export async function planOnSpare(atHome: Guest, request: SpareRequest, context:
       ...backupFacts(prospect),
       ...(firewall ? [{ label: 'Firewall', value: firewall.slice(0, -1), stands: 'in-summary' as const }] : []),
     ],
-    risks: [...dangersOfRestore(atHome, prospect, drives, node), ...dangersOnSpare(guest, prospect, surroundings), ...risks],
+    risks: [
+      ...dangersOfRestore(atHome, prospect, drives, node),
+      ...dangersOnSpare(guest, prospect, surroundings),
+      ...risks,
+    ],
     steps: stepsOnSpare({ archived, backup, description, drives, guest, lostIn, place, twin: stoppedTwin }),
     reserves: [`vmid/${reader.name}/${vmid}`],
     unchangedGuests: [judgedAtHome(atHome, lost.name, archived.setup.protection)],
@@ -93,7 +108,11 @@ export async function planOnSpare(atHome: Guest, request: SpareRequest, context:
 }
 
 /** Its data leaves that cluster, so the rules of its node and pool there hold too. */
-function judgedAtHome({ name, node, pool, tags, type, vmid }: Guest, cluster: string, isProtected = false): ChangedGuest {
+function judgedAtHome(
+  { name, node, pool, tags, type, vmid }: Guest,
+  cluster: string,
+  isProtected = false,
+): ChangedGuest {
   const actions = [{ action: `${GUEST_NOUN[type]}.restore`, risk: 'disruptive', needsPermit: true } as const];
   const labels = { tags: tags.toSorted(), ...(pool && { pool }) };
   return { cluster, vmid, type, name, node, ...labels, protected: isProtected, isUnchanged: true, actions };
@@ -108,7 +127,9 @@ async function leaveOut(
 ): Promise<never> {
   const place = places.find(({ obstacle }) => !obstacle) ?? places[0];
   if (!root || !place) return throwRefusal('conflict', { why, next: '', ...(isNeedless && { needless: true }) });
-  const used = new Set([...lost.guests, ...(await everything.guests()), ...(await everything.guestTemplates())].map(({ vmid }) => vmid));
+  const used = new Set(
+    [...lost.guests, ...(await everything.guests()), ...(await everything.guestTemplates())].map(({ vmid }) => vmid),
+  );
   const rank = lost.guests.filter(({ vmid }) => vmid < guest.vmid).length;
   const freeVmid = root === 'number' ? nthFreeVmid(await everything.nextVmid(used), used, rank) : guest.vmid;
   const { node, disks } = place;
@@ -117,7 +138,12 @@ async function leaveOut(
   return throwRefusal('conflict', { why, next: rootLines, rootLines });
 }
 
-async function rehearseSettingTwinAside(twin: GuestDetail, prospect: SpareProspect, lost: VisibleLastSeen, context: Context) {
+async function rehearseSettingTwinAside(
+  twin: GuestDetail,
+  prospect: SpareProspect,
+  lost: VisibleLastSeen,
+  context: Context,
+) {
   const { nodes, reader } = context;
   const { node, type, vmid } = twin;
   // When the copy last ran is unknown, so its disks count as written until the outage.
@@ -125,7 +151,9 @@ async function rehearseSettingTwinAside(twin: GuestDetail, prospect: SpareProspe
   try {
     const { config, digest } = await nodes.lostGuest(node, { vmid, type, from: node, aside: true });
     if (digest === undefined) return throwRefusal('changed', { why: `It is no longer on ${node}`, next: 'ask again' });
-    await nodes.dryRun(nodeCall({ cluster: reader.name, node }, 'guest.adopt', { vmid, type, from: node, aside: digest }));
+    await nodes.dryRun(
+      nodeCall({ cluster: reader.name, node }, 'guest.adopt', { vmid, type, from: node, aside: digest }),
+    );
     return { ...setAsideOf(reader.name, twin, { config, digest }, until), mayGoHome: false };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;

@@ -72,7 +72,8 @@ async function readPlaces({ type }: Guest, source: SpareSource, reader: ClusterR
     const verdict = (await checkCanBeCreatedOn([node], creation, reader)).get(node);
     // The plan empties a CD drive, and memory is counted for all guests.
     const against = verdict?.against.filter((one) => !['medium', 'memory'].includes(obstacleKind(one))) ?? [];
-    const reasons = storage === undefined ? [`No active storage of ${node} takes its disks`] : against.map(({ why }) => why);
+    const reasons =
+      storage === undefined ? [`No active storage of ${node} takes its disks`] : against.map(({ why }) => why);
     const listed = nodes.find(({ name, memoryTotal }) => name === node && memoryTotal);
     return {
       ...{ node, memory, disks, freeMemory: listed && freeMemoryOf(listed) },

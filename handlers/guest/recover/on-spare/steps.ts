@@ -55,7 +55,10 @@ function storageParameters({ archived, guest, place }: SpareWork): ApiCall['para
   const storage = storageOf(disks[0]?.key ?? '');
   // A VM's disks return to their own storages by themselves.
   if (guest.type === 'qemu') return disks.every((disk) => disk.storage === storageOf(disk.key)) ? {} : { storage };
-  return { ...Object.fromEntries(disks.map((disk) => [disk.key, restoredDiskSetting(disk, storageOf(disk.key))])), storage };
+  return {
+    ...Object.fromEntries(disks.map((disk) => [disk.key, restoredDiskSetting(disk, storageOf(disk.key))])),
+    storage,
+  };
 }
 
 /** Only the swap of configs undoes this restore. A destroy would take the twin's pool, permissions and jobs along. */

@@ -1,4 +1,3 @@
-import type { LostCluster } from '../../recovery/lost-cluster.ts';
 import { asText } from '../../basics/json.ts';
 import { toMs } from '../../basics/time-units.ts';
 import { createChange, WHEN_RESTORED } from '../../changes/common-changes.ts';
@@ -11,6 +10,7 @@ import { parseGuestSetup } from '../../pve/guest-config.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
 import { GUEST_TOOL } from '../../pve/type-words.ts';
 import { readUpid, taskSucceeded, taskWasKilled } from '../../pve/upid.ts';
+import type { LostCluster } from '../../recovery/lost-cluster.ts';
 import { inProxmox } from '../by-hand.ts';
 import { stillRunning } from '../evidence.ts';
 import { fetchGuestConfig, findOurTask, guestTaskType, probeAnswer, stepStartOnNodeMs } from '../lookups.ts';
