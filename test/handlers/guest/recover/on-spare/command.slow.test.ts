@@ -97,7 +97,7 @@ test('an untidy spare takes what its recovery plan has promised, from the channe
   await world.dies('prod', 3);
   const presses = async (who: 'alice' | 'oscar') => {
     const before = world.slack.world.messages.length;
-    await world.person(who).types('Recover on spare…', 'no lights');
+    await world.person(who).types('Recover on spare…', 'no lights', 'seen');
     const answer = () =>
       world.slack.world.messages.slice(before).find((one) => /approv|allowed/i.test(world.slack.visibleText(one)));
     await expect.poll(answer).toBeDefined();
