@@ -28,8 +28,7 @@ export function sparesSection({ cluster, spares = [] }: State): readonly Documen
       text: [
         `${describeSpare(spare)} Once you have seen that the host is off, tell the bot: `,
         code(`recover ${cluster} cluster:${spare.cluster} seen:"…"`),
-        '. To prove beforehand that a guest boots there: ',
-        code(`backup test VMID cluster:${spare.cluster}`),
+        '. Beforehand, a test of a guest’s backup in that cluster proves that it boots there.',
       ],
     },
     ...(spare.stuck?.length ? [{ items: stuckOnSpareLines(spare) }] : []),

@@ -118,18 +118,23 @@ export function selectLostGuests(lost: Remembered, terms: readonly string[], nod
   const ordered = lost.guests.toSorted((a, b) => (a.startup ?? Infinity) - (b.startup ?? Infinity) || a.vmid - b.vmid);
   const ran = ordered.filter(({ wasRunning }) => wasRunning !== false);
   const guests = ran.slice(0, MAX_GUESTS_PER_REQUEST);
-  const note = (some: readonly LastSeenGuest[], says: string) =>
-    some.length > 0 ? [says.replace('…', briefList(some))] : [];
+  const note = (some: readonly LastSeenGuest[], word: (names: string) => string) =>
+    some.length > 0 ? [word(briefList(some))] : [];
+  const stopped = ordered.filter(({ wasRunning }) => wasRunning === false);
+  const unknown = guests.filter(({ wasRunning }) => wasRunning === undefined);
   const notes = [
     ...note(
-      ordered.filter(({ wasRunning }) => wasRunning === false),
-      'Left out: …, stopped before the outage. To start one all the same, recover it by name.',
+      stopped,
+      (names) => `Left out: ${names}, stopped before the outage. To start one all the same, recover it by name.`,
     ),
     ...note(
-      guests.filter(({ wasRunning }) => wasRunning === undefined),
-      'It is unknown whether … ran before the outage. To start only some, recover them by name.',
+      unknown,
+      (names) => `It is unknown whether ${names} ran before the outage. To start only some, recover them by name.`,
     ),
-    ...note(ran.slice(guests.length), `Left out: …, since one request takes ${guests.length}. Recover them by name.`),
+    ...note(
+      ran.slice(guests.length),
+      (names) => `Left out: ${names}, since one request takes ${guests.length}. Recover them by name.`,
+    ),
   ];
   if (guests.length === 0) fail('conflict', { what: NOT_RUN, why: notes[0] ?? 'No guest was seen there', next: '' });
   return { guests, notes };

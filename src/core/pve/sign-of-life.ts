@@ -35,7 +35,7 @@ export function findSignOfCluster(
 ): Promise<SignOfLife | undefined> {
   const byApi = async () => ((await answersAtApi(cluster)) ? 'at its API' : undefined);
   const bySsh = async (node: string) => (ssh.has(node) && (await answersLogin(node, ssh)) ? 'over SSH' : undefined);
-  const ask = () => firstAnswer<SignOfLife>([byApi(), ...nodes.map(bySsh)]);
+  const ask = () => firstAnswer<SignOfLife | undefined>([byApi(), ...nodes.map(bySsh)]);
   return within(CLUSTER_SILENCE_MS, outsideDeadline(ask));
 }
 

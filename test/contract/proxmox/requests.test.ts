@@ -74,6 +74,7 @@ const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typ
   thinPools: [['ovh1']],
   qdevice: [[]],
   options: [[]],
+  firewallOptions: [[]],
   pools: [[]],
   cephPools: [['ovh1']],
   cephDisks: [['ovh1']],

@@ -68,7 +68,8 @@ async function readPlaces({ type }: Guest, source: SpareSource, reader: ClusterR
   return mapWithLimit(source.nodes, async (node): Promise<PossiblePlace> => {
     const disks = claimDisks(type, source, await reader.storages(node));
     const storage = disks[0]?.storage.id;
-    const creation = { type, archived: setup, given: storage === undefined ? {} : { storage }, starts: true };
+    const given: Record<string, string> = storage === undefined ? {} : { storage };
+    const creation = { type, archived: setup, given, starts: true };
     const verdict = (await checkCanBeCreatedOn([node], creation, reader)).get(node);
     // The plan empties a CD drive, and memory is counted for all guests.
     const against = verdict?.against.filter((one) => !['medium', 'memory'].includes(obstacleKind(one))) ?? [];
