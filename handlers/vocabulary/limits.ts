@@ -34,6 +34,8 @@ export const LIMITS: Vocabulary['limits'] = [
   limit('dns|nameserver|searchdomain !create|new|SHOW', cardText`Bascule changes only the DNS settings of containers, with ${asCode('{root}set')}. For a node or VM, use Proxmox.`),
   limit('start|stop {unit}, start|stop service|systemctl', cardText`Bascule does not start or stop services. ${asCode('{root}service restart')} restarts one.`),
   limit('off|disable|pause BACKUP', cardText`Bascule does not pause a backup job. In Proxmox: Datacenter → Backup. ${asCode('{root}backup exclude GUEST')} takes one guest out of its jobs.`),
+  limit('RUN garbagecollection|gc', cardText`Bascule cannot start a garbage collection. On the Backup Server: the datastore → Prune & GC Jobs. ${asCode('{root}backup server')} shows the last one.`),
+  limit('keep|protect BACKUP forever|permanently, protect BACKUP', 'Bascule does not protect a backup that exists. In Proxmox: the guest → Backup → Change Protection.'),
   limit('passthrough|gpu|usb|pci', 'Bascule does not pass devices to guests. In Proxmox: the guest → Hardware or Resources.'),
   limit('upload|push|scp, edit|write|DELETE {path} !LOST|RESTORE', 'Bascule shows and restores files, but does not upload, edit or delete them. Use your own ssh.'),
   limit('start|REBOOT|SHUTDOWN all|everything', NAME_THE_GUESTS),

@@ -115,6 +115,7 @@ export const OPTION_WORDS: Vocabulary['options'] = {
   keep: { kind: 'retention' },
   replicate: { labels: 'REPLICA' },
   at: { kind: 'explicit' },
+  history: { kind: 'explicit' },
   'top at': { kind: 'moment', labels: 'around' },
   cdrom: { kind: 'medium' },
   older: { kind: 'duration', labels: 'than' },

@@ -36,6 +36,9 @@ const LINES: Readonly<Record<string, RegExp>> = {
   'destroy 302': /^Approval needed: DESTROY VM 302/,
   'destroy 302 backup:yes': /^Approval needed: DESTROY VM 302/,
   'backup list': /^Backups OK, \d+ guests/,
+  'list onboot:no': /^(No|\d+) guests? without start at boot/,
+  'history 303': /^History of VM 303/,
+  'history since:1d': /^History of cluster/,
 };
 const ROUNDS = 5;
 const TOKEN = 'bascule@pve!operate';
@@ -97,6 +100,10 @@ async function measure(count: number, lines: readonly string[], countsTrips: boo
   });
   const { asks, bot, stop, store } = await inProcessWith(config, ':memory:', 'by hand');
   for (let poll = 0; poll < 2; poll++) await bot.poller.poll('firm');
+  // Every guest has a changed setting in its history.
+  await bot.schedules.run('firm', 'settings-history');
+  for (const { config } of simulator.world.state.guests.values()) config['cpuunits'] = 200;
+  await bot.schedules.run('firm', 'settings-history');
   const once = async (line: string) => {
     const [before, cpuBefore] = [simulator.requests.length, process.cpuUsage()];
     const ms = await asks(line, LINES[line] ?? /./);

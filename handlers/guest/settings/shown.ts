@@ -1,7 +1,9 @@
 import type { Fact } from '../../../src/core/chat/card.ts';
-import type { GuestDetail, GuestType } from '../../../src/core/cluster/cluster.ts';
+import type { Guest, GuestDetail, GuestType } from '../../../src/core/cluster/cluster.ts';
 import type { GuestSetting, GuestSettings } from '../../../src/core/cluster/guest-settings.ts';
+import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { parsePropertyString } from '../../../src/core/pve/guest-config.ts';
+import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { naturalOrder } from '../../../src/core/text/order.ts';
 import { isMemoryEncryption } from '../placement/hardware.ts';
 import { describeSettingChange, describeSettingLine, settingChangesOf, settingValueIn } from './changes.ts';
@@ -39,17 +41,23 @@ export function showSettings(
       isOnCard: !shownElsewhere.has(name) && settingValueIn(lineOf(key), row) !== settingValueIn('', row),
     })),
   );
-  const pending = [...settings].flatMap(([key, setting]) => describePending(key, setting, type));
   const passed = devices.flatMap((device) => (isMemoryEncryption(device) ? [] : `${device.key} ${lineOf(device.key)}`));
   for (const { key, value } of rawLines)
     if (key === 'lxc.mount.entry') passed.push(...(/^\/dev\/\S+/.exec(value) ?? []));
   const facts: Fact[] = [
     { label: 'Passed through', value: passed.join('; ') },
     { label: 'Settings', value: rows.flatMap(({ says, isOnCard }) => (isOnCard ? says : [])).join('; ') },
-    { label: 'Pending until its next start', value: pending.sort(naturalOrder).join('; ') },
+    { label: 'Pending until its next start', value: describeAllPending(settings, type).join('; ') },
   ];
   return { facts: facts.filter(({ value }) => value !== ''), details: rows.map(({ says }) => says) };
 }
+
+/** Whatever tells a guest's settings is for those who may `show` it. */
+export const maySeeSettings = ({ may }: Pick<ReadContext, 'may'>, guest: Guest): boolean =>
+  may(`${GUEST_NOUN[guest.type]}.show`, guest);
+
+export const describeAllPending = (settings: GuestSettings, type: GuestType): string[] =>
+  [...settings].flatMap(([key, setting]) => describePending(key, setting, type)).sort(naturalOrder);
 
 function describePending(key: string, { now, next }: GuestSetting, type: GuestType): string[] {
   if (next === undefined) return [];

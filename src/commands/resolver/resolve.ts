@@ -4,11 +4,15 @@ import { isGroupKind } from '../../core/commands/guest-selection.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { countTypos } from '../../core/text/closest-match.ts';
 import { formatCommandLine } from '../../core/text/format-command-line.ts';
+import { maskSecrets } from '../../core/text/mask-secrets.ts';
+import { truncate } from '../../core/text/untrusted.ts';
+import { WINDOWS_PATH } from '../../core/text/windows-path.ts';
 import type { ParsedCommand } from '../parse.ts';
 import { isTimeWord, NO_SET_TIME, saysHowOften } from '../time-words.ts';
 import { readWithColons } from './colons.ts';
 import { CLEAR_LEAD, COSTS, OFFER_MARGIN } from './costs.ts';
 import type { Cue, Lexicon } from './lexicon.ts';
+import { isPluralOfGuest } from './placement.ts';
 import { isValue, MAX_READINGS, type Reading, readByCue } from './readings.ts';
 import { dropsSubject } from './subject.ts';
 import { withTagPhrase } from './tag-phrase.ts';
@@ -51,15 +55,24 @@ export function readingsOf(resolution: Resolution): readonly Reading[] {
 }
 
 export function resolveText(text: string, lexicon: Lexicon, names: Names): Resolution {
-  const words = withTagPhrase(splitLine(text), names.guests);
+  const words = withTagPhrase(splitLine(withNoteInQuotes(text, names)), names.guests);
   const exact = words.length > 0 && readWithColons(text, lexicon, names);
   const resolution = exact ? { offers: [exact] } : resolveLine(words, lexicon, names);
   if (exact && exact.command.risk === 'read') return { answer: exact };
   const [best, ...others] = 'offers' in resolution ? resolution.offers : [];
   if (!exact && asksForRecurrence(words, resolution, lexicon, names)) return { limit: NOTHING_RECURS };
+  // Its plan can only refuse, and says how else to get the file. A choice of versions would be a detour.
+  if (best && !hasGaps(best) && WINDOWS_PATH.test(best.options['path'] ?? '')) return { answer: best };
   const ownWords = text.replace(/["“].*["”]|\b(?:because|reason|notes:|description:).*/gi, '');
   const isSure = best && mayPlanAtOnce(best) && !HEDGE.test(ownWords) && !others.some((one) => isRival(one, best));
   return isSure ? { answer: best } : resolution;
+}
+
+/** In `add note to wiki: paid until 2028`, the colon ends the name of the guest, and all after it is the note. */
+function withNoteInQuotes(text: string, { guests }: Names): string {
+  const [, opening, name = '', note] =
+    /^(.*\b(?:note|comment|description)s? (?:to|on|of|for) )(\S+): ([^"]+)$/i.exec(text) ?? [];
+  return note && guestNamed(name, guests) ? `${opening}${name} "${note.trim()}"` : text;
 }
 
 const NOTHING_RECURS = cardText`Nothing recurs from the chat: a request runs once, now or at the time in at:. Backups and replication have jobs (${asCode('{root}backup add')}, ${asCode('{root}replication add')}), and snapshots have house.snapshots in the config.`;
@@ -185,6 +198,7 @@ function resolveWords(typed: readonly TypedWord[], lexicon: Lexicon, names: Name
   }
   if (permission) return { offers: permission };
   if (!best) return own.length > 0 ? { offers: [] } : helpOnTopic(words, lexicon);
+  if (dropsWhatSelectsGuests(best, words)) return { limit: cannotTell(best.unused) };
   const isQuestion = words.some((word) => isAmong(word, lexicon.asking));
   // `run backup` lacks its guest, but is no question about backups.
   const changes = ranked.filter(({ command, unused }) => command.risk !== 'read' && unused.length === 0);
@@ -208,6 +222,17 @@ function resolveWords(typed: readonly TypedWord[], lexicon: Lexicon, names: Name
     (best.unused.length > 0 || unused.length === 0) &&
     cost - best.cost <= (command.risk === 'destructive' ? CLEAR_LEAD : OFFER_MARGIN);
   return { offers: ranked.filter(isLikely).slice(0, MAX_READINGS) };
+}
+
+/** The plain list is no answer to `which guests run windows`: it would name the others too. */
+function dropsWhatSelectsGuests({ command, unused }: Reading, [first, second]: readonly Word[]): boolean {
+  const asksWhich = /^(?:which|what)$/.test(first?.lower ?? '') && second !== undefined && isPluralOfGuest(second);
+  return asksWhich && unused.length > 0 && command.name.endsWith('list');
+}
+
+function cannotTell(unused: readonly Word[]): CardText {
+  const point = truncate(maskSecrets(unused.map(({ typed }) => typed).join(' ')), 60);
+  return cardText`Bascule cannot tell guests apart by “${point}”. ${asCode('{root}help list')} shows what it can list them by.`;
 }
 
 export const hasGaps = ({ options }: ParsedCommand): boolean => Object.values(options).includes('');

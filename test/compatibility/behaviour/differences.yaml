@@ -32,3 +32,10 @@
   what: ['asks much more*', 'new kind of call*']
   reason: The address of a storage's server cannot be read once it is down, so it is looked for four times a day. No agent is asked around a freeze.
   changelog: which guest or node serves a backup storage
+
+- part: idle-calls
+  releases: 0.15.0
+  id: '*: API GET /nodes/{node}/*/{vmid}/pending'
+  what: ['asks much more*', 'new kind of call*']
+  reason: Proxmox keeps no earlier values, so a history needs readings. Each reads one file, and the schedule can be switched off.
+  changelog: The new schedule `settings-history`
