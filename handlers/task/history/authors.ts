@@ -1,7 +1,7 @@
 import { changesOfStep } from '../../../src/core/changes/step-changes.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { Plan, PlannedStep } from '../../../src/core/plans/plan.ts';
-import { parseDiskSize } from '../../../src/core/pve/volumes.ts';
+import { isUnusedDisk, parseDiskSize } from '../../../src/core/pve/volumes.ts';
 import type { RecordedChange } from './record.ts';
 import { recordedValue, type ValueChange } from './recorded-values.ts';
 
@@ -53,7 +53,7 @@ function diskChangesOf(step: PlannedStep, { vmid }: GuestKey): RequestWrites['di
         return [(change) => isItsDisk(change) && change.to === undefined];
       case 'move-disk': {
         const isOldVolume = ({ key, from, to }: ValueChange) =>
-          key.startsWith('unused') && from === undefined && planned.volid.startsWith(`${to?.split(' ')[0]}:`);
+          isUnusedDisk({ key }) && from === undefined && planned.volid.startsWith(`${to?.split(' ')[0]}:`);
         return [(change) => isItsDisk(change) && isOn(planned.storage, change.to), isOldVolume];
       }
       case 'attach-disk':

@@ -8,6 +8,7 @@ import {
   VOLUME_KEY,
   volidOfLine,
 } from '../../../src/core/pve/guest-config.ts';
+import { isCloudInitDrive, isUnusedDisk } from '../../../src/core/pve/volumes.ts';
 import { capitalize, formatMiB } from '../../../src/core/text/format.ts';
 import { describeSettingChange, settingChangesOf, settingValueIn } from '../../guest/settings/changes.ts';
 import { SHOWN_NUMBERS } from '../../guest/settings/shown.ts';
@@ -23,7 +24,7 @@ export interface ValueChange {
 }
 
 /** Proxmox writes these by itself. */
-const BOOKKEEPING = /^(digest|lock|parent|snap(time|state)|vmstate|running.*|vmgenid|meta|cloudinit)$/;
+const BOOKKEEPING = /^(digest|lock|parent|snap(time|state)|vmstate|running.*|vmgenid|meta)$/;
 const NETWORK_LINE = /^(net|ipconfig)\d+$/;
 /** `show` has these too. */
 const PLAIN_LINE = /^(name|hostname|tags|protection|template|ostype|features|unprivileged)$/;
@@ -62,10 +63,10 @@ function spellValue(key: string, line: string, type: GuestType): string | undefi
 function spellVolume(key: string, line: string): string {
   if (isCdDrive(key, line)) return `CD ${volidOfLine(line) || 'none'}`;
   const { storage, volid, size, mountpoint, notBackedUp, replicate } = parseVolume(key, line);
-  if (storage && volid.includes('cloudinit')) return `cloud-init on ${storage}`;
+  if (storage && isCloudInitDrive(volid)) return `cloud-init on ${storage}`;
   const parts = [storage ?? 'a path of the node', size];
   if (key.startsWith('mp')) parts.push(mountpoint && `at ${mountpoint}`);
-  if (notBackedUp && !key.startsWith('unused')) parts.push('not in backups');
+  if (notBackedUp && !isUnusedDisk({ key })) parts.push('not in backups');
   if (!replicate) parts.push('not replicated');
   return parts.filter(Boolean).join(' ');
 }
