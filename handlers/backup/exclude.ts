@@ -8,7 +8,9 @@ import { isNodeCall, type PlanDanger, type PlannedStep } from '../../src/core/pl
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { readRuleException } from '../../src/core/site/rule-exceptions.ts';
+import { isGuestDestroyed } from '../../src/core/store/set-aside.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { capitalize } from '../../src/core/text/format.ts';
 import { verbatim } from '../../src/core/text/parts.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { askEachNode } from '../cluster/reading/per-node.ts';
@@ -28,6 +30,7 @@ type ExcludeIntent = ThroughNodeIntent & {
   readonly jobs: readonly string[];
   /** The reason of the exception from the house rule `backup`, if the plan sets one. */
   readonly exception: string | null;
+  readonly isDestroyed?: true;
 };
 
 export const backupExclude = defineCommand({
@@ -45,6 +48,7 @@ export const backupExclude = defineCommand({
   byHand: leaveJobByHand,
   privileges: CONFIGURE_GUEST.privileges,
   risk: 'disruptive',
+  findsDestroyed: true,
   needsSsh: { verbs: ['backup.cover'], unless: 'Sys.Modify' },
   version: 1,
   plan,
@@ -55,7 +59,8 @@ export const backupExclude = defineCommand({
     const exempt = cardText`It is exempted from the house rule backup, so no alert follows. Its notes get the reason: ${verbatim(exception)}`;
     return previewCard(plan, [...lines, exempt]);
   },
-  result({ intent: { exception, guest, jobs }, target: { id: vmid } }, run) {
+  result({ intent: { exception, guest, jobs, isDestroyed }, target: { id: vmid } }, run) {
+    if (isDestroyed) return resultCard(`${guest} is out of ${nameJobs(jobs)}`, run, [describeKeptBackups(jobs)]);
     const cover = commandText('backup cover', { vmid, job: jobs[0] ?? '' });
     const enforce = exception === null ? '' : cardText`, and ${commandText('rules enforce', { vmid, rule: 'backup' })}`;
     const lines = [describeKeptBackups(jobs), cardText`To back it up again: ${cover}${enforce}`];
@@ -70,7 +75,9 @@ const describeKeptBackups = (jobs: readonly string[]): string =>
 
 async function plan(wanted: Wanted, context: PlanContext<ExcludeIntent>): Promise<PlanBody<ExcludeIntent>> {
   const { everything, reader } = context;
-  const [guest, jobs] = await Promise.all([reader.findGuest(wanted.vmid), everything.backupJobs()]);
+  const [jobs, destroyed] = await Promise.all([everything.backupJobs(), findDestroyedVmid(wanted.vmid, context)]);
+  if (destroyed !== undefined) return planForDestroyed(destroyed, wanted.job, jobs, context);
+  const guest = await reader.findGuest(wanted.vmid);
   const label = guestLabel(guest);
   const what = `${label} was taken out of no backup job`;
   return refusingAs(what, async () => {
@@ -102,10 +109,50 @@ async function plan(wanted: Wanted, context: PlanContext<ExcludeIntent>): Promis
   });
 }
 
-const takesNow = (job: BackupJob, guest: Guest): boolean => job.enabled && backupJobIncludes(job, guest);
+/** Nobody knows the pool or tags of a destroyed guest, so it is only for those from whom no guest is hidden. */
+async function findDestroyedVmid(typed: string, context: PlanContext): Promise<number | undefined> {
+  if (!/^[1-9]\d{2,8}$/.test(typed)) return undefined;
+  const [all, visible] = await Promise.all([context.everything.guests(), context.reader.guests()]);
+  const vmid = Number(typed);
+  if (visible.length < all.length || all.some((guest) => guest.vmid === vmid)) return undefined;
+  const isListed = (await context.everything.backupJobs()).some(({ vmids }) => vmids.includes(vmid));
+  return isListed && (await isGuestDestroyed(vmid, { ...context, reader: context.everything })) ? vmid : undefined;
+}
+
+/** A guest that is destroyed without purging stays in the lists of its jobs, which then fail on every run. */
+function planForDestroyed(
+  vmid: number,
+  job: string | undefined,
+  jobs: readonly BackupJob[],
+  context: PlanContext<ExcludeIntent>,
+): Promise<PlanBody<ExcludeIntent>> {
+  const cluster = context.reader.name;
+  const label = `destroyed guest ${vmid}`;
+  const what = `The ${label} was taken out of no backup job`;
+  return refusingAs(what, async (): Promise<PlanBody<ExcludeIntent>> => {
+    const listing = jobs.filter((one) => !one.all && one.vmids.includes(vmid));
+    const left = chooseJobs({ vmid }, job, job === undefined ? listing : jobs);
+    const steps = await Promise.all(left.map((one) => planLeaving(one, { vmid }, context)));
+    const ids = left.map(({ id }) => id);
+    const [through = null] = steps.flatMap(({ call }) => (isNodeCall(call) ? [call.node] : []));
+    return {
+      refusal: what,
+      target: { kind: 'cluster', id: cluster, name: cluster },
+      title: `Take ${label} out of ${nameJobs(ids)}`,
+      intent: { guest: capitalize(label), jobs: ids, exception: null, through, isDestroyed: true },
+      guards: ids.map((id) => `backup-job:${id}`),
+      steps,
+      locks: [guestLock(cluster, vmid), ...ids.map((id) => backupJobLock(cluster, id))],
+    };
+  });
+}
+
+type ListedGuest = Parameters<typeof backupJobIncludes>[1];
+
+const takesNow = (job: BackupJob, guest: ListedGuest): boolean => job.enabled && backupJobIncludes(job, guest);
 
 /** It also leaves the jobs that would take it once they are enabled, or on another node, as far as Proxmox allows. */
-function chooseJobs(guest: Guest, wanted: string | undefined, jobs: readonly BackupJob[]): readonly BackupJob[] {
+function chooseJobs(guest: ListedGuest, wanted: string | undefined, jobs: readonly BackupJob[]): readonly BackupJob[] {
   const { vmid, pool } = guest;
   const named = wanted === undefined ? undefined : findBackupJob(jobs, wanted);
   const chosen = (named ? [named] : jobs)
@@ -125,7 +172,7 @@ function chooseJobs(guest: Guest, wanted: string | undefined, jobs: readonly Bac
 }
 
 /** Proxmox silently drops `exclude` from a pool's job, and refuses an empty list. */
-function whyCannotLeave({ all, id, pool, vmids }: BackupJob, { vmid }: Guest) {
+function whyCannotLeave({ all, id, pool, vmids }: BackupJob, { vmid }: ListedGuest) {
   if (all) return undefined;
   if (pool)
     return {
@@ -139,7 +186,7 @@ function whyCannotLeave({ all, id, pool, vmids }: BackupJob, { vmid }: Guest) {
   };
 }
 
-function planLeaving(job: BackupJob, { vmid }: Guest, context: PlanContext<ExcludeIntent>): Promise<PlannedStep> {
+function planLeaving(job: BackupJob, { vmid }: ListedGuest, context: PlanContext<ExcludeIntent>): Promise<PlannedStep> {
   const args = { job: job.id, vmids: [vmid], join: false };
   const onNode = { verb: 'backup.cover', args, undo: { ...args, join: true } } as const;
   return byTokenOrNode(leaveJobStep(job, args.vmids), onNode, job, context);

@@ -5,6 +5,7 @@ import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts'
 import { countOf } from '../../src/core/text/format.ts';
 import { bold } from '../../src/core/text/parts.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { judgeClusterPruning } from './server/absent-jobs.ts';
 import { describeStorageOnServer } from './server/from-cluster.ts';
 import { describeMonitoredServer } from './server/monitored.ts';
 import type { CardScene, ServerPart } from './server/words.ts';
@@ -23,16 +24,29 @@ export const backupServer = defineCommand({
   async answer(_options, context) {
     const { alerts, backupServers = [], reader } = context;
     const scene = sceneOf(context);
-    const listed = await attempt(() => reader.backupStorages());
+    const [listed, jobs] = await Promise.all([
+      attempt(() => reader.backupStorages()),
+      backupServers.length > 0 ? attempt(() => reader.backupJobs()).then(answerOf) : undefined,
+    ]);
     const storages = (answerOf(listed) ?? []).filter(({ type, nodes }) => type === 'pbs' && nodes?.length !== 0);
     // A server that several clusters use is monitored with one of them.
     const servers = backupServers.filter(({ cluster, serves }) => cluster === reader.name || storages.some(serves));
     const others = storages.filter((storage) => !servers.some(({ serves }) => serves(storage)));
     const parts = await Promise.all([
-      ...servers.map(async ({ name, cluster }) => {
+      ...servers.map(async ({ name, cluster, serves }) => {
         const showsCounts = await context.inCluster(cluster).seesAllGuests();
         const outcomes = await alerts.outcomes(cluster);
-        return describeMonitoredServer(name, reportOf(name, cluster, context), { ...scene, outcomes, showsCounts });
+        const prunedByCluster = (datastore: string) =>
+          judgeClusterPruning(
+            jobs,
+            storages.filter((one) => serves(one) && one.settings['datastore'] === datastore),
+          );
+        return describeMonitoredServer(name, reportOf(name, cluster, context), {
+          ...scene,
+          outcomes,
+          showsCounts,
+          prunedByCluster,
+        });
       }),
       ...others.map((storage) => describeStorageOnServer(storage, scene, context)),
     ]);
@@ -69,6 +83,7 @@ function serverCard(parts: readonly ServerPart[], notes: readonly CardText[]): C
   const hasUnknown = parts.some((part) => part.hasUnknown);
   const states = [
     ...(problems > 0 ? [countOf(problems, 'problem').toUpperCase()] : []),
+    ...(parts.some((part) => part.freesNoSpace) ? ['frees NO space'] : []),
     ...(hasUnknown ? ['partly UNKNOWN'] : []),
   ];
   const isAlone = parts.length === 1;
@@ -78,7 +93,7 @@ function serverCard(parts: readonly ServerPart[], notes: readonly CardText[]): C
       isProblem,
     })),
   );
-  const calm = hasUnknown ? 'plain' : 'good';
+  const calm = states.length > 0 ? 'plain' : 'good';
   return {
     title: `Backup Server ${states.join(', ') || 'OK'}: ${parts.map(({ name }) => name).join(', ')}`,
     tone: problems > 0 ? 'warning' : calm,

@@ -1,3 +1,4 @@
+import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { CardText } from '../../src/core/chat/card.ts';
 import type { BackupJob, GuestDetail, ReplicationJob, Storage, Volume } from '../../src/core/cluster/cluster.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
@@ -10,6 +11,7 @@ import { readDiskSize } from '../../src/core/pve/disk-size.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { describeNodePathKind, isCdOrCloudInit, isUnusedDisk } from '../../src/core/pve/volumes.ts';
+import { findVmSpace, vmSpaceFacts } from '../../src/core/systems/vm-space.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatBytes } from '../../src/core/text/format.ts';
 import { jobsWorkingFor } from '../backup/losses/ended-jobs.ts';
@@ -90,11 +92,12 @@ async function listDisks(wanted: string, context: ReadContext): Promise<CardWith
     const keys = failing.map(({ key }) => key).join(', ');
     lines.unshift(`Replication fails for all disks, because of ${keys}: only ZFS can be replicated.`);
   }
+  const space = findVmSpace(await context.alerts.systems(reader.name));
   return {
     title: `${counts}: ${guestLabel(guest)} on ${guest.node}`,
     tone: isFailing ? 'warning' : 'plain',
     lines,
-    facts,
+    facts: [...facts, ...vmSpaceFacts(guest, space, toSeconds(context.clock.now()))],
     private: true,
   };
 }

@@ -92,3 +92,22 @@ export const snapshotEndOptions = {
     ...minutesOrMonths((text) => checkTimeText(text, 'future')),
   }),
 };
+
+const keptLonger = minutesOrMonths<number | { readonly more: number }>((text) =>
+  meansNoEnd(text) ? { value: Number.POSITIVE_INFINITY } : readLifetime(text),
+);
+
+export const snapshotExtensionOption = defineOption<number | { readonly more: number }>({
+  summary: 'How long it is kept from now on, or never; +2d adds to its present end',
+  example: 'for:+2d',
+  takes: 'words',
+  read(text) {
+    if (!text.startsWith('+')) return keptLonger.read(text);
+    const added = minutesOrMonths(readLifetime).read(text.slice(1).trim());
+    return 'value' in added ? { value: { more: added.value } } : added;
+  },
+  meanings(text) {
+    const sign = text.startsWith('+') ? '+' : '';
+    return keptLonger.meanings(text.slice(sign.length)).map(({ label, value }) => ({ label, value: sign + value }));
+  },
+});

@@ -57,7 +57,7 @@ export const replicationAdd = defineCommand({
 function addedCard({ target, intent }: Plan<NewReplicationIntent>, run: Parameters<typeof resultCard>[1]): Card {
   const title = `Replication added: ${target.id} ${target.name} to ${intent.target}, first copy follows`;
   const card = resultCard(title, run, [
-    `Job ${intent.job} runs ${describeRuns(intent)}.`,
+    `Its job runs ${describeRuns(intent)}.`,
     ...missingDiskLines(intent),
     ...haGapLines(intent.haGap),
   ]);

@@ -10,7 +10,7 @@ const SYSTEMS_ABOUT_GUESTS: readonly SystemName[] = ['space', 'web', 'services',
 /** Trims the report of a system for a person who may see only some guests. */
 export function visibleSystemReport(report: SystemReport, sight: GuestVisibility): SystemReport {
   if (!sight.isLimited) return report;
-  const { table, copies } = report;
+  const { table, copies, vmSpace } = report;
   const isHidden = (vmid: number | undefined) => vmid !== undefined && sight.hides(vmid);
   const mayShow = (text: CardText) => !revealsHidden(text, sight);
   const troubles = report.troubles
@@ -23,6 +23,7 @@ export function visibleSystemReport(report: SystemReport, sight: GuestVisibility
     state: needsOwnSummary ? summarize(troubles) : report.state,
     troubles,
     copies: copies && { ...copies, guests: Object.fromEntries(visibleCopies) },
+    vmSpace: vmSpace && Object.fromEntries(Object.entries(vmSpace).filter(([vmid]) => !sight.hides(Number(vmid)))),
     lines: report.lines?.filter(mayShow),
     // What is unknown stays so, even if its error names a hidden guest.
     unknown: report.unknown?.filter((line) => mayShow(withoutQuotes(line))).map((line) => redactText(line, sight)),

@@ -8,6 +8,7 @@ import {
 } from '../../../src/core/backups/backup-server-report.ts';
 import { toMs } from '../../../src/core/basics/time-units.ts';
 import { formatAge, formatDayNear } from '../../../src/core/text/format.ts';
+import { describeAbsentJobs, freesNoSpace, type PrunedByCluster } from './absent-jobs.ts';
 import { type CardScene, describeRoom, describeShare, type ServerPart, STALE_AFTER } from './words.ts';
 
 /** This file describes a Backup Server that is in the config, from what monitoring has read of it. */
@@ -16,6 +17,7 @@ export interface MonitoredScene extends CardScene {
   readonly outcomes: readonly ShownOutcome[];
   /** The counts of backups cover all guests, so they are only for somebody who sees all. */
   readonly showsCounts: boolean;
+  readonly prunedByCluster?: (datastore: string) => PrunedByCluster;
 }
 
 export function describeMonitoredServer(
@@ -46,6 +48,7 @@ export function describeMonitoredServer(
     lines,
     rows,
     problems: datastores.filter(hasProblem).length + rows.filter(({ isProblem }) => isProblem).length,
+    freesNoSpace: datastores.some(freesNoSpace),
     hasUnknown: isStale || !seesAllDatastores || datastores.some(hasGap) || rows.some(({ isUnknown }) => isUnknown),
   };
 }
@@ -77,6 +80,7 @@ function describeDatastore(datastore: DatastoreReport, scene: MonitoredScene): r
   );
   const names = (types: readonly ServerJobType[]) => types.map((type) => JOB_NAMES[type]).join(', ');
   if (absent.length > 0) lines.push(`It has no job for: ${names(absent)}.`);
+  lines.push(...describeAbsentJobs(datastore, scene.prunedByCluster?.(name) ?? 'unknown', scene.showsCounts));
   if (unknownJobs.length > 0) lines.push(`Jobs that the token cannot list are UNKNOWN: ${names(unknownJobs)}.`);
   return lines;
 }

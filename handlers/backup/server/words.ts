@@ -12,6 +12,8 @@ export interface ServerPart {
   /** How many things somebody must act on. */
   readonly problems: number;
   readonly hasUnknown: boolean;
+  /** A datastore has no scheduled garbage collection. That raises no alert, but is not OK either. */
+  readonly freesNoSpace?: boolean;
 }
 
 /** `now` is in epoch seconds. */

@@ -7,12 +7,7 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatWholeDuration, listAtMost } from '../../../src/core/text/format.ts';
 import { vmidAndName } from '../../../src/core/text/parts.ts';
-import {
-  describeSnapshotAge,
-  describeSnapshotEnd,
-  readSnapshotsOfEach,
-  snapshotRemark,
-} from '../../guest/snapshots.ts';
+import { describeSnapshotEnd, readSnapshotsOfEach, snapshotAgeCell, snapshotRemark } from '../../guest/snapshots.ts';
 import { describeSnapshotMaker } from './maker.ts';
 import { isOlderThan, whySpared } from './old-snapshots.ts';
 
@@ -98,7 +93,7 @@ function deleteOffers(found: readonly Found[], { only, tag, older }: Filter): re
 
 function rowOf({ guest, snapshot }: Found, hasEnds: boolean, context: ReadContext): readonly string[] {
   const name = snapshot.usable ? snapshot.name : `${snapshot.name} (incomplete)`;
-  const age = describeSnapshotAge(snapshot, context);
+  const age = snapshotAgeCell(snapshot, context);
   const end = hasEnds ? [describeSnapshotEnd(snapshot, context.zone)] : [];
   return [vmidAndName(guest), name, age, ...end, describeSnapshotMaker(snapshot), snapshotRemark(snapshot)];
 }

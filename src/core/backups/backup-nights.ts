@@ -60,3 +60,10 @@ function combineResults(earlier: string, later: string): string {
   if (later === '-') return earlier;
   return 'w';
 }
+
+/** The date of the newest night in which the guest had a result, if that was a failure. */
+export function lastFailedNight({ last, guests }: BackupNights, vmid: number): string | undefined {
+  const [, later] = /x([ -]*)$/.exec(guests[vmid] ?? '') ?? [];
+  if (later === undefined) return undefined;
+  return DateTime.fromISO(last).minus({ days: later.length }).toISODate() ?? undefined;
+}

@@ -4,6 +4,7 @@ import type { Json } from '../basics/json.ts';
 import type { Advice, CardText, Table } from '../chat/card.ts';
 import { cardText } from '../text/card-text.ts';
 import type { ServiceRule } from './systemd-units.ts';
+import type { VmSpace } from './vm-space.ts';
 import type { ZfsCopyReport } from './zfs-copies.ts';
 
 /**
@@ -107,6 +108,8 @@ export interface SystemReport {
   readonly recovery?: readonly string[];
   /** It serves the commands that say whether a guest has a copy. */
   readonly copies?: ZfsCopyReport;
+  /** It serves the cards about one VM. */
+  readonly vmSpace?: VmSpace | undefined;
 }
 
 /**

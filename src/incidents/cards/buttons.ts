@@ -16,6 +16,7 @@ import {
   returnOffers,
 } from '../../monitoring/detectors/ha/lost-changes-advice.ts';
 import { logBeforeBootOffer } from '../../monitoring/systems/hosts/crashes.ts';
+import { excludeDestroyedOffers } from '../backups/destroyed-guests.ts';
 import { failedBackupOffers, unlockOffers, withoutBackedUpGuests } from '../backups/failed-backups.ts';
 import { copiesOfAlert, MOVE_HOME_OFFERED_MS } from '../failover/alert-copies.ts';
 import { reachDisksOffers } from '../failover/card.ts';
@@ -153,7 +154,7 @@ export function offersToFix(
   // A backup cannot be retried while its storage is away.
   if (open.some(({ kind, facts }) => kind === 'storage-offline' && facts?.server === undefined)) return [];
 
-  const forBackups = failedBackupOffers(open);
+  const forBackups = [...excludeDestroyedOffers(open).slice(0, MAX_BUTTONS), ...failedBackupOffers(open)];
   if (forBackups.length > 0) return forBackups;
 
   if (kindInfo(incident.kind).topic === 'quorum') return [{ label: 'Show quorum', command: 'quorum', options: {} }];

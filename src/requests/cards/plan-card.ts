@@ -170,6 +170,6 @@ function describeApproval(request: RequestRecord, { nameOf }: Pick<RequestCardCo
   if (override) return `emergency override by ${nameOf(override.person)}`;
   if (names.length > 0) return `approved by ${names.join(', ')}`;
   if (votes.some((vote) => vote.kind === 'proof')) return `account proved by ${nameOf(request.requester)}`;
-  if (votes.some((vote) => vote.kind === 'confirm')) return `confirmed by ${nameOf(request.requester)}`;
+  if (votes.some((vote) => vote.kind === 'confirm')) return 'confirmed';
   return '';
 }

@@ -17,3 +17,17 @@ test('a node takes a guest out of a list and out of a job for all, and the other
     description: expect.stringContaining('except-backup: scratch'),
   });
 });
+
+test('a destroyed guest is taken out of the job that still lists it', async () => {
+  const world = await openTestWorld({ ssh: true });
+  const jobs = world.simulator.world.state.backupJobs;
+  const [first] = jobs.values();
+  jobs.clear();
+  jobs.set('nightly', { ...first!, id: 'nightly', vmid: '103,999' });
+  jobs.set('weekly', { ...first!, id: 'weekly', vmid: 'all' });
+  await world.alice.says('backup exclude 999');
+  await world.oscar.clicks('Approve', 'take destroyed guest 999 out of backup job nightly');
+  await world.becomes('done', 'backup exclude');
+  expect([...jobs.values()].map(({ vmid }) => vmid)).toEqual(['103', 'all']);
+  expect(jobs.get('weekly')?.exclude).toBeUndefined();
+});

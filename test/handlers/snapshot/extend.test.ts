@@ -14,6 +14,7 @@ const sent = (description: string) => ({ sent: [{ description }] });
 // biome-ignore format: this is a table
 test.each<Row>([
   ['moves the end, and keeps the rest', sent('{brace}run} v2\nBascule: to be deleted after {until:604800}\nbascule:r-1'), typed({ for: '7d' })],
+  ['adds to the present end', sent('{brace}run} v2\nBascule: to be deleted after 20261127T120000Z\nbascule:r-1'), typed({ for: '+10d' })],
   ['takes a time', sent('{brace}run} v2\nBascule: to be deleted after 20261201T020000Z\nbascule:r-1'), typed({ until: '2026-12-01 03:00' })],
   ['takes the end away', sent('{brace}run} v2\nbascule:r-1'), typed({ for: 'never' })],
   ['never shortens', { needless: true, why: /already kept until/ }, typed({ for: '1h' })],

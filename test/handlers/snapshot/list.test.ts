@@ -18,9 +18,9 @@ describe('snapshot list', () => {
       { label: 'Rollback', value: 'only to by-hand: its disks are on ZFS' },
     ]);
     expect(card.table?.rows).toEqual([
-      ['by-hand', '1 h old', 'hand', 'before the weekend'],
-      ['before-upgrade', '5 h old', 'bascule', 'v2'],
-      ['autodaily261114020001', '1 d 12 h old', 'auto daily', ''],
+      ['by-hand', '1 h', 'hand', 'before the weekend'],
+      ['before-upgrade', '5 h', 'bascule', 'v2'],
+      ['autodaily261114020001', '1 d 12 h', 'auto daily', ''],
     ]);
     expect(card.footer).toContain('With SSH access to the node');
   });
@@ -34,8 +34,8 @@ describe('snapshot list', () => {
     const card = await list(world, '200');
     expect(card).toMatchObject({ tone: 'warning', title: '2 snapshots, 1 UNUSABLE: VM 200 win' });
     expect(card.table?.rows).toEqual([
-      ['half', 'of unknown age', 'hand', 'unusable: incomplete'],
-      ['ram', '3 h old', 'hand', 'with memory; xbascule:r-1'],
+      ['half', 'unknown', 'hand', 'unusable: incomplete'],
+      ['ram', '3 h', 'hand', 'with memory; xbascule:r-1'],
     ]);
   });
 
@@ -69,10 +69,10 @@ describe('snapshot list', () => {
     expect(card.facts).toContainEqual({ label: 'Schedule keeps', value: 'hourly 1 d 12 h, daily 5 d' });
     expect(card.table?.columns).toEqual(['Name', 'Age', 'Made by', 'Kept until', 'Note']);
     expect(card.table?.rows).toEqual([
-      ['bascule-hourly-20261115T1207', '1 h old', 'schedule, hourly', '2026-11-17 01:02', ''],
-      ['before-upgrade', '5 h old', 'bascule', '', 'v2'],
-      ['bascule-weekly-20261114T0507', '1 d 8 h old', 'schedule, weekly', 'no rule keeps it', ''],
-      ['autodaily261114020001', '1 d 12 h old', 'auto daily', '', ''],
+      ['bascule-hourly-20261115T1207', '1 h', 'schedule, hourly', '2026-11-17 01:02', ''],
+      ['before-upgrade', '5 h', 'bascule', '', 'v2'],
+      ['bascule-weekly-20261114T0507', '1 d 8 h', 'schedule, weekly', 'no rule keeps it', ''],
+      ['autodaily261114020001', '1 d 12 h', 'auto daily', '', ''],
     ]);
   });
 
@@ -96,10 +96,10 @@ describe('snapshot list', () => {
       { label: 'Hidden from Proxmox', value: '1 replication (64 MiB), 1 made with zfs (2 GiB)' },
     ]);
     expect(card.table?.rows).toEqual([
-      ['__replicate_103-0_1794747600__', '3 min old', 'replication', '64 MiB', 'hidden; rootfs'],
-      ['by-zfs', '2 h old', 'made with zfs', '2 GiB', 'hidden; rootfs'],
-      ['before-upgrade', '5 h old', 'bascule', '3 GiB', 'v2'],
-      ['autodaily261114020001', '1 d 12 h old', 'auto daily', '64 MiB', ''],
+      ['__replicate_103-0_1794747600__', '3 min', 'replication', '64 MiB', 'hidden; rootfs'],
+      ['by-zfs', '2 h', 'made with zfs', '2 GiB', 'hidden; rootfs'],
+      ['before-upgrade', '5 h', 'bascule', '3 GiB', 'v2'],
+      ['autodaily261114020001', '1 d 12 h', 'auto daily', '64 MiB', ''],
     ]);
   });
 

@@ -79,7 +79,7 @@ test('solo: one admin types the number into a form', async () => {
   expect(await alice.fills('Run it…', { typed: '121' })).toEqual({ 'field-typed': 'This is not 120' });
   expect(world.simulator.effects.count('stop', 120)).toBe(0);
   await alice.types('Run it…', '120');
-  await alice.reads('CT 120 staging is stopped on ovh4', 'confirmed by alice');
+  await alice.reads('CT 120 staging is stopped on ovh4', 'asked by alice · confirmed');
   await world.settled();
   expect(world.simulator.effects.count('stop', 120)).toBe(1);
 });

@@ -11,7 +11,7 @@ test('team: routine work needs only the confirmation of who asked', async () => 
   await nina.reads('Only the person who asked can confirm');
   expect(world.simulator.effects.count('start', 115)).toBe(0);
   await oscar.clicks('Run it');
-  await nina.reads('CT 115 matomo runs on ovh3', 'confirmed by oscar');
+  await nina.reads('CT 115 matomo runs on ovh3', 'asked by oscar · confirmed');
   await world.settled();
   expect(world.simulator.effects.count('start', 115)).toBe(1);
 });

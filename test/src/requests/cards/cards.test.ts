@@ -97,7 +97,7 @@ describe('approved', () => test.each<Case>([
   ['by two', twoValidVotes, { title: /starts now/, tone: 'busy', buttons: [], footer: /^r1 · off · asked by alice · approved by oscar, nina$/ }],
   ['by an override', votes(vote('oscar'), vote('nina', 'break-glass')), { footer: /override by nina$/ }],
   ['by a proof', votes(vote('alice', 'confirm'), vote('alice', 'proof')), { footer: /proved by alice$/ }],
-  ['by a click', votes(vote('nina', 'deny'), vote('alice', 'confirm')), { footer: /confirmed by alice$/ }],
+  ['by a click', votes(vote('nina', 'deny'), vote('alice', 'confirm')), { footer: /asked by alice · confirmed$/ }],
   ['by policy', {}, { footer: /asked by alice$/ }],
   ['and waiting for another run', behindAnotherRun, { title: /not started/, lines: ['Waits for r2', 'ovh1 is busy', 'a'], buttons: ['withdraw'] }],
 ])('%s', shows('approved')));
