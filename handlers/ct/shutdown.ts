@@ -1,3 +1,3 @@
-import { powerCommand } from '../guest/power.ts';
+import { shutdownCommand } from '../guest/set-aside/command.ts';
 
-export const ctShutdown = powerCommand('lxc', 'shutdown');
+export const ctShutdown = shutdownCommand('lxc');

@@ -1,10 +1,9 @@
-import type { Guest } from '../../../src/core/cluster/cluster.ts';
+import type { Guest, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { unlessFailed } from '../../../src/core/failure.ts';
 import type { PlannedStep } from '../../../src/core/plans/plan.ts';
 import { isCloudInitDrive } from '../../../src/core/pve/volumes.ts';
 import { planOldDriveRemovals } from '../migration/old-cloud-init.ts';
-import type { Claim } from './restore-place.ts';
 import type { RestoreSource } from './restore-source.ts';
 
 /**
@@ -16,7 +15,7 @@ export type OldDrive = { readonly removal?: PlannedStep; readonly obstacle?: str
 
 export async function planAroundOldDrive(
   guest: Guest,
-  { node, disks }: Claim,
+  { node, disks }: { readonly node: string; readonly disks: readonly { readonly storage: Pick<Storage, 'id'> }[] },
   { archived }: Pick<RestoreSource, 'archived'>,
   context: PlanContext,
 ): Promise<OldDrive> {

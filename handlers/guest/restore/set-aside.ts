@@ -1,18 +1,21 @@
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
-import { unlessFailed } from '../../../src/core/failure.ts';
+import { fail, unlessFailed } from '../../../src/core/failure.ts';
 import { contentsByConfig, keptContentsStep } from '../../../src/core/old-disks/contents.ts';
 import { describeOldDisks } from '../../../src/core/old-disks/describe.ts';
 import { judgeGuestlessDisks } from '../../../src/core/old-disks/guestless.ts';
+import { isGuestOfRecord } from '../../../src/core/old-disks/lacks.ts';
 import { releaseNumberStep } from '../../../src/core/operations/guest/set-aside.ts';
+import { storageOfVolume } from '../../../src/core/operations/lookups.ts';
 import type { PlannedStep } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { readSetAside, type SetAside } from '../../../src/core/store/set-aside.ts';
+import { planAroundOldDrive } from '../recover/old-drive.ts';
 import type { InPlaceIntent } from './intent.ts';
 
 /**
- * A free number may be that of a failed node's guest, whose config a recovery or root has set aside. Its old disks are then
+ * A free number may be that of a guest whose config a recovery, a shutdown or root has set aside. Its old disks are then
  * recorded as kept. The restored guest is never destroyed by an undo, which would take the pool, rights, jobs and firewall
  * rules of its number along.
  */
@@ -23,12 +26,15 @@ export async function withOldDisksKept(
 ): Promise<PlanBody<InPlaceIntent>> {
   const aside = await findSetAside(guest, plan.intent, context);
   if (!aside) return withSurvivingDisksNamed(plan, guest, context);
+  assertOwnsHeldNumber(aside, { ...guest, mac: plan.target.identity });
+  const removals = await planOldDriveRemoval(guest, aside, plan.intent, context);
   const contents = aside.isNumberHeld ? [] : [keptContentsStep(aside, await readContents(plan.intent, context))];
   const stays = `${guestLabel(guest)} stays as it was restored.`;
   const steps = plan.steps.flatMap((step) => {
     if (step.probe.kind !== 'guest-restored') return step;
     const keep: PlannedStep = { ...withoutUndo(releaseNumberStep(aside)), secures: true };
     return [
+      ...removals,
       { ...withoutUndo(step), stays, byHand: undefined },
       ...contents.map((one) => ({ ...one, secures: true as const })),
       keep,
@@ -36,6 +42,31 @@ export async function withOldDisksKept(
   });
   const kept = { label: `Kept on ${aside.node}`, value: 'the old disks', stands: 'in-summary' } as const;
   return { ...plan, steps, observations: [...(plan.observations ?? []), kept] };
+}
+
+/** The backups under that number may be those of another cluster's guest. */
+function assertOwnsHeldNumber(aside: SetAside, guest: Guest & { readonly mac: string | undefined }): void {
+  if (isGuestOfRecord(aside, guest)) return;
+  fail('conflict', {
+    what: `${guestLabel(guest)} was not restored`,
+    why: `The number ${guest.vmid} is reserved for another guest, whose disks are kept`,
+    next: 'leave overwrite: out to restore it as a copy',
+  });
+}
+
+async function planOldDriveRemoval(
+  guest: Guest,
+  aside: SetAside,
+  { backup, node }: InPlaceIntent,
+  context: PlanContext,
+) {
+  if (guest.type !== 'qemu' || node !== aside.node) return [];
+  const archived = await context.everything.backupGuest(node, backup);
+  const disks = aside.volumes.map((volid) => ({ storage: { id: storageOfVolume(volid) } }));
+  const { obstacle, removal } = await planAroundOldDrive(guest, { node, disks }, { archived }, context);
+  if (obstacle)
+    fail('conflict', { what: `${guestLabel(guest)} was not restored`, why: obstacle, next: 'then ask again' });
+  return removal ? [removal] : [];
 }
 
 async function readContents({ at, backup, node }: InPlaceIntent, { everything }: PlanContext) {

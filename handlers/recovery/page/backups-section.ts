@@ -109,7 +109,7 @@ function noNodeLeftBlocks(places: readonly BackupStorage[]): readonly DocumentBl
   ];
 }
 
-function addStorageCommand({ id, type, settings, encrypted }: BackupStorage): string {
+export function addStorageCommand({ id, type, settings, encrypted }: BackupStorage): string {
   const words = [`pvesm add ${type} ${id} --content backup`];
   for (const [key, value] of Object.entries(settings)) {
     if (key !== 'path') words.push(`--${key} ${quoteForShell(key === 'options' ? maskSecrets(value) : value)}`);

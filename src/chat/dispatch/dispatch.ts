@@ -15,6 +15,7 @@ import { FailedWithButtons, keepingSetTime, storeRefusalButtons } from '../butto
 import type { ChatParts } from '../dependencies.ts';
 import { assertRolesKnownUnlessStopping } from '../refusals/command-guards.ts';
 import { withLinkToNamedGuest } from '../refusals/guest-link.ts';
+import { refuseMoveToOtherCluster } from '../refusals/move-to-other-cluster.ts';
 import type { RateLimits } from '../refusals/rate-limits.ts';
 import { obstacleToCommand, refusalForSetup } from '../refusals/setup-refusal.ts';
 import { needsLookUp, toLongForm } from '../targets/long-form.ts';
@@ -47,6 +48,7 @@ export class CommandDispatcher {
       asked = { ...asked, parsed: withChoicesListed(asked.parsed, this.#parts.registry, root) };
       const { command } = asked.parsed;
       this.counts.set(command.name, (this.counts.get(command.name) ?? 0) + 1);
+      await refuseMoveToOtherCluster(asked, this.#parts);
       if (await this.#refuseForSetup(asked)) return;
       asked = this.#withFixedTime(asked, root);
       const tools = { parts: this.#parts, contexts: this.#contexts, limits: this.#limits, root };

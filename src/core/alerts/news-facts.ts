@@ -105,6 +105,8 @@ type BackupFacts = FailureFacts & {
   oldOn?: readonly string[];
   /** The same for each guest. Alerts of earlier releases lack it. */
   oldBackups?: readonly { vmid: number; storage: string; isSwappedOut?: boolean }[];
+  /** The vmids of the guests whose twin has newer data. A backup of these would be taken for the newest. */
+  staleTwins?: readonly number[];
   /** What a backup server did, as `Sync`, and to what. */
   work?: { task: string; target: string };
   /** The backups that a verification has found damaged. */

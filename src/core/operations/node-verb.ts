@@ -1,3 +1,5 @@
+import type { PlanChange } from '../changes/change.ts';
+import { disruptive } from '../changes/guest-actions.ts';
 import type { NodeCall, PlannedStep, UndoCall } from '../plans/plan.ts';
 import { changesOfNodeCall } from '../verbs/call.ts';
 import type { ChangingVerbName, UndoVerb } from '../verbs/index.ts';
@@ -7,8 +9,11 @@ import type { Operation } from './operation.ts';
 
 declare module '../plans/probe.ts' {
   interface Probes {
-    /** The node program probes exactly that call itself. */
-    'node-verb': { readonly call: NodeCall };
+    /**
+     * The node program probes exactly that call itself. With `leaving`, the call sets that guest aside for another
+     * cluster, while the same call is otherwise part of a recovery.
+     */
+    'node-verb': { readonly call: NodeCall; readonly leaving?: number };
   }
 }
 
@@ -45,12 +50,18 @@ export function nodeProgramStep<C extends NodeCall>(
   return step;
 }
 
+/** Only a restore, or the way back to its kept disks, makes the guest run here again. */
+function leavingChange(vmid: number): PlanChange {
+  return { kind: 'other', vmid, does: [], countsAs: [disruptive('{guest}.shutdown'), disruptive('{guest}.restore')] };
+}
+
 export const NODE_VERB = {
   steps: { nodeProgramStep },
   undo: ['node-verb', 'disk-size'],
   privileges: [],
   byHand: { none: 'each verb has its own' },
-  changes: ({ call }, { undoCall }) => changesOfNodeCall(call, undoCall),
+  changes: ({ call, leaving }, { undoCall }) =>
+    leaving === undefined ? changesOfNodeCall(call, undoCall) : [leavingChange(leaving)],
   guard: null,
   proof: 'state',
   probeInRun: ({ nodeWriterFor, run }, { call }) => nodeWriterFor(call).probe(call, run),

@@ -42,6 +42,15 @@ export async function readSetAside(kept: Pick<KeptRecords, 'entries'>, cluster: 
   return all.filter((record) => record.cluster === cluster).sort((a, b) => b.until - a.until);
 }
 
+/**
+ * Marks a record whose guest has left for another cluster. No restore is under way, and its number is held for as long as
+ * its disks exist. The key is that of the record, which takes no further fields.
+ */
+export const AWAY_RECORDS = 'guests-away';
+
+/** A later record may get the same key, so the mark repeats the time of its own. */
+const awaySchema = z.object({ until: z.number() });
+
 /** A restore that ended in doubt may be finished in Proxmox, where nothing releases the number. */
 const LONGEST_HOLD_MS = toMs(7 * DAY);
 
@@ -49,21 +58,25 @@ export interface RecentlySetAside extends SetAside {
   /** The run that has written the record, and when, in epoch milliseconds. */
   readonly run: string;
   readonly writtenAt: number;
+  /** Its guest has left for another cluster, and has not come back. */
+  readonly isAway?: true;
 }
 
-/** Lists the records of a cluster that were written so lately that they may still hold their numbers. */
+/** Lists the records of a cluster that may still hold their numbers: those written lately, and of guests that are away. */
 export async function readRecentlySetAside(
   kept: Pick<KeptRecords, 'entries'>,
   cluster: string,
   now: number,
 ): Promise<readonly RecentlySetAside[]> {
-  return (await kept.entries(SET_ASIDE_RECORDS))
-    .filter(({ key, at }) => key.startsWith(`${cluster}/`) && now - at < LONGEST_HOLD_MS)
-    .map((entry) => ({
-      ...parseRecord(SET_ASIDE_RECORDS, setAsideSchema, entry),
-      run: entry.run,
-      writtenAt: entry.at,
-    }));
+  const entries = (await kept.entries(SET_ASIDE_RECORDS)).filter(({ key }) => key.startsWith(`${cluster}/`));
+  if (entries.length === 0) return [];
+  const marks = await kept.entries(AWAY_RECORDS);
+  const leftAt = new Map(marks.map((mark) => [mark.key, parseRecord(AWAY_RECORDS, awaySchema, mark).until]));
+  return entries.flatMap((entry): RecentlySetAside[] => {
+    const record = { ...parseRecord(SET_ASIDE_RECORDS, setAsideSchema, entry), run: entry.run, writtenAt: entry.at };
+    if (record.isNumberHeld && leftAt.get(entry.key) === record.until) return [{ ...record, isAway: true }];
+    return now - entry.at < LONGEST_HOLD_MS ? [record] : [];
+  });
 }
 
 /** A plan's `reserved` has this for a number that waits for its guest. Only a restore of that guest may take it. */

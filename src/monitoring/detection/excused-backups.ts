@@ -4,11 +4,12 @@ import { copiesBetween } from './test-copies.ts';
 
 /**
  * A backup job also meets what the bot itself is restoring. The copy of a test is no guest of the site. Of a guest that waits
- * for its restore people know, and the alert about the age of backups still follows it.
+ * for its restore people know, and the alert about the age of backups still follows it. A job that lists a guest
+ * which was set aside for another cluster misses it on purpose.
  */
 
 type RunLog = Pick<VzdumpLog, 'guests' | 'errors'>;
-type Restores = Pick<DetectorWorld, 'held' | 'testCopies'>;
+type Restores = Pick<DetectorWorld, 'away' | 'held' | 'testCopies'>;
 
 interface EndedRun<L extends RunLog> {
   readonly log: L;
@@ -23,8 +24,8 @@ const MISSED_WHILE_HELD = /unable to find VM|is locked \(create\)/;
 
 function wasMissedWhileHeld({ vmid, result, error = '' }: GuestBackup, start: number, world: Restores): boolean {
   const hold = world.held?.[vmid];
-  if (!hold) return false;
-  if ((hold.releasedAt ?? start) < start) return false;
+  const wasHeld = hold !== undefined && (hold.releasedAt ?? start) >= start;
+  if (!wasHeld && !world.away?.includes(vmid)) return false;
   return result === 'failed' && MISSED_WHILE_HELD.test(error);
 }
 

@@ -1,4 +1,4 @@
-import { DAY, toSeconds } from '../../core/basics/time-units.ts';
+import { DAY, HOUR, toMs, toSeconds } from '../../core/basics/time-units.ts';
 import type { ClusterReader, Guest } from '../../core/cluster/cluster.ts';
 import { unlessFailed } from '../../core/failure.ts';
 import { haSid } from '../../core/ha/ha.ts';
@@ -7,7 +7,7 @@ import { type ChangeByRoot, findUnrecordedConfigs } from '../../core/old-disks/k
 import type { JudgedKeptDisks, OldDiskSources } from '../../core/old-disks/read.ts';
 import { canonicalJson, type Json } from '../../core/plans/plan.ts';
 import { taskSucceeded } from '../../core/pve/upid.ts';
-import { SET_ASIDE_RECORDS, type SetAside, setAsideKey } from '../../core/store/set-aside.ts';
+import { type RecentlySetAside, SET_ASIDE_RECORDS, type SetAside, setAsideKey } from '../../core/store/set-aside.ts';
 import { memoryOf } from '../all-detectors/detector-list.ts';
 import type { DetectorMemory } from '../all-detectors/index.ts';
 import { stoppedGuestsDetector } from '../conditions/stopped-guests.ts';
@@ -129,4 +129,25 @@ export function findSwapsByRoot(found: readonly JudgedKeptDisks[], { clock }: Pa
   const isUsedAgain = ({ aside, guest, inUse }: JudgedKeptDisks) =>
     inUse !== undefined && !aside.isNumberHeld && guest?.node === aside.node;
   return found.filter(isUsedAgain).map(({ aside }) => ({ guest: aside, at: toSeconds(clock.now()) }));
+}
+
+/** The record is written while its guest is still there, and the run that has written it needs no longer than this. */
+const SET_ASIDE_WITHIN_MS = toMs(HOUR);
+
+/** A guest is away until its disks are gone, or somebody has brought it back in Proxmox. */
+export async function releaseNumbersOfAway(
+  away: readonly RecentlySetAside[],
+  found: readonly JudgedKeptDisks[],
+  { clock, store }: Parts,
+): Promise<void> {
+  const writtenAt = new Map(away.map((record) => [setAsideKey(record), record.writtenAt]));
+  for (const { aside, guest, inUse, volids } of found) {
+    const since = writtenAt.get(setAsideKey(aside));
+    if (since === undefined || guest?.lock) continue;
+    const isOver = guest || inUse ? clock.now() - since > SET_ASIDE_WITHIN_MS : volids.length === 0;
+    if (!isOver) continue;
+    const entry = await store.keptRecord(SET_ASIDE_RECORDS, setAsideKey(aside));
+    // A run may have changed the record meanwhile.
+    if (entry?.at === since) await store.writeRecord({ ...entry, value: { ...aside, isNumberHeld: false } }, []);
+  }
 }

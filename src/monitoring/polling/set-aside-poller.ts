@@ -10,6 +10,7 @@ import {
 import type { Plan } from '../../core/plans/plan.ts';
 import { type KeptRecord, storedRecords } from '../../core/store/kept-records.ts';
 import {
+  type RecentlySetAside,
   readRecentlySetAside,
   readSetAside,
   SET_ASIDE_RECORDS,
@@ -26,6 +27,7 @@ import {
   findSwapsByRoot,
   forgetNamesInUse,
   recordConfigsKeptByRoot,
+  releaseNumbersOfAway,
   updateKeptContents,
 } from './kept-records-upkeep.ts';
 import type { PollerParts } from './poller-types.ts';
@@ -53,7 +55,11 @@ export class SetAsidePoller {
   readonly #see: (answer: Observation) => Promise<void>;
   /** It is undefined while the store cannot be read. */
   #entries: readonly KeptRecord[] | undefined;
-  readonly #kept = { entries: async () => this.#entries ?? [] };
+  readonly #kept = {
+    entries: async (shelf: string) =>
+      shelf === SET_ASIDE_RECORDS ? (this.#entries ?? []) : this.#parts.store.keptRecords(shelf),
+  };
+  #away: readonly RecentlySetAside[] = [];
   /** The key is the run that has written a record. */
   #backupTimes = new Map<string, BackupTimes>();
   /** By the task of a restore by root, when its kept config is to be looked for. */
@@ -72,9 +78,11 @@ export class SetAsidePoller {
     const { store, clock, log } = this.#parts;
     try {
       this.#entries = await store.keptRecords(SET_ASIDE_RECORDS);
-      const records = (await readRecentlySetAside(this.#kept, cluster, clock.now())).toSorted(
-        (a, b) => a.writtenAt - b.writtenAt,
-      );
+      const recent = await readRecentlySetAside(this.#kept, cluster, clock.now());
+      this.#away = recent.filter(({ isAway }) => isAway);
+      if (this.#away.length > 0) world.away = this.#away.map(({ vmid }) => vmid);
+      else delete world.away;
+      const records = recent.filter(({ isAway }) => !isAway).sort((a, b) => a.writtenAt - b.writtenAt);
       await this.#readBackupTimes(records.flatMap(({ run, isNumberHeld }) => (isNumberHeld ? [] : run)));
       const held = records.map(({ vmid, node, isNumberHeld, writtenAt, run }) => {
         const backupAt = this.#backupTimes.get(run)?.get(vmid);
@@ -120,6 +128,7 @@ export class SetAsidePoller {
     for (const swap of findSwapsByRoot(found, this.#parts))
       await recordConfigsKeptByRoot(swap, all, sources, this.#parts);
     await forgetNamesInUse(found, this.#parts);
+    await releaseNumbersOfAway(this.#away, found, this.#parts);
     // A node that has just returned needs a moment to list its storages.
     const isSettled = found.every(({ aside, isUnchecked }) => !isUnchecked || !nodes[aside.node]);
     this.#last = { situation, at: isSettled ? at : at - LIST_DISKS_EVERY + MINUTE };

@@ -8,6 +8,7 @@ import type { DetectorMemory } from '../all-detectors/index.ts';
 import { TWINS_ENDPOINT, type TwinsAnswer } from '../conditions/twins/index.ts';
 import type { RunningPair } from '../conditions/twins/news.ts';
 import { judgePair, needsConfig } from '../conditions/twins/pairs.ts';
+import { findRunningTwins } from '../conditions/twins/running-twins.ts';
 import { configEndpoint } from '../detection/guest-configs.ts';
 import { clusterHistoryIn } from '../last-seen.ts';
 import type { PollerParts } from './poller-types.ts';
@@ -35,6 +36,7 @@ export class TwinsPoller {
     const { listedAt } = memory.world;
     const hasHistory = clusterHistoryIn(memory) !== undefined;
     const isNeeded = this.#clusters.length > 1;
+    if (!isNeeded) delete memory.world.runningTwins;
     if (hasHistory && !isNeeded) await this.#tell({ step: 'end' });
     if (!hasHistory && isNeeded && listedAt !== undefined) await this.#tell({ step: 'begin', listedAt });
   }
@@ -65,7 +67,9 @@ export class TwinsPoller {
     const { cluster } = memory;
     const history = clusterHistoryIn(memory);
     if (!history) return;
-    const running = this.#namesakes(history).flatMap(({ vmid, guest, twins }) =>
+    const namesakes = this.#namesakes(history);
+    memory.world.runningTwins = findRunningTwins(namesakes, () => this.#otherHistories());
+    const running = namesakes.flatMap(({ vmid, guest, twins }) =>
       twins.flatMap((twin) => judgePair(vmid, { cluster, history, guest }, twin) ?? []),
     );
     const reportedTo = Object.keys(history.reported);
@@ -78,6 +82,11 @@ export class TwinsPoller {
       unknown: this.#clusters.filter((other) => !this.#parts.twins?.historyOf(other)),
       removed: reportedTo.filter((other) => !this.#clusters.includes(other)),
     });
+  }
+
+  #otherHistories(): readonly ClusterHistory[] {
+    const others = this.#clusters.filter((name) => name !== this.#connection.name);
+    return others.flatMap((name) => this.#parts.twins?.historyOf(name) ?? []);
   }
 
   #namesakes(own: ClusterHistory | undefined) {

@@ -1,6 +1,6 @@
 import type { ForeignGuest, SharedVmids } from '../../core/backups/backup-owner.ts';
 import type { RemoteStorage } from '../../core/backups/backups.ts';
-import { pbsOriginOf } from '../../core/backups/pbs.ts';
+import { isSameBackupPlace } from '../../core/backups/same-place.ts';
 import { MINUTE, toMs } from '../../core/basics/time-units.ts';
 import type { Clock } from '../../core/clock.ts';
 import type { ClusterConnection, ClusterReader, Guest } from '../../core/cluster/cluster.ts';
@@ -180,7 +180,7 @@ export class BackupNeighbours {
     const sharings = others.flatMap((other, index) =>
       (theirs[index] ?? []).flatMap((storage) =>
         ours
-          .filter((own) => isSamePlace(own, storage))
+          .filter((own) => isSameBackupPlace(own, storage))
           .map((own) => ({ cluster: other, ourId: own.id, theirId: storage.id })),
       ),
     );
@@ -248,17 +248,3 @@ const vmidOf = ({ vmid }: Guest): number => vmid;
 
 export const readGuestsAndTemplates = async (reader: ClusterReader): Promise<readonly Guest[]> =>
   (await Promise.all([reader.guests(), reader.guestTemplates()])).flat();
-
-/** The id of a storage says nothing, since each cluster chooses its own. */
-function isSamePlace(one: RemoteStorage, other: RemoteStorage): boolean {
-  const settingOf = ({ settings }: RemoteStorage, key: string) => (settings[key] ?? '').replace(/\/+$/, '');
-  const agreeOn = (key: string) => settingOf(one, key) === settingOf(other, key);
-  const haveSame = (key: string) =>
-    settingOf(one, key) !== '' && settingOf(one, key).toLowerCase() === settingOf(other, key).toLowerCase();
-  if (one.type !== other.type) return false;
-  if (one.type !== 'pbs') return haveSame('server') && agreeOn('export') && agreeOn('share');
-  // Two sites may each have a server of their own at the same private address.
-  const haveFingerprints = Boolean(one.settings['fingerprint'] && other.settings['fingerprint']);
-  const isSameServer = haveFingerprints ? haveSame('fingerprint') : pbsOriginOf(one) === pbsOriginOf(other);
-  return isSameServer && agreeOn('datastore') && agreeOn('namespace');
-}

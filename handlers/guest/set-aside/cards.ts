@@ -1,0 +1,125 @@
+import type { CardText, CommandOffer } from '../../../src/core/chat/card.ts';
+import type { CardWithOffers, PlanPreview } from '../../../src/core/commands/command.ts';
+import { setAsideLine } from '../../../src/core/operations/guest/set-aside.ts';
+import type { Plan } from '../../../src/core/plans/plan.ts';
+import type { RunRecord } from '../../../src/core/plans/request.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { countOf } from '../../../src/core/text/format.ts';
+import { dangersOf, previewCard, resultCard } from '../../cards/change-cards.ts';
+import type { OnwardWay, SetAsideIntent } from './intent.ts';
+
+/** These cards are posted, so they say "the other cluster". Only their buttons know its name. */
+
+type AsidePlan = Plan<SetAsideIntent>;
+
+const guestOfPlan = ({ intent: { node, type }, target }: AsidePlan) => ({
+  node,
+  type,
+  vmid: Number(target.id),
+  name: target.name,
+});
+
+export function previewSetAside(plan: AsidePlan): PlanPreview {
+  const { asideBy, onward, storage, wasRunning } = plan.intent;
+  const lines = [
+    ...(storage ? [`The guest is backed up to ${storage} once it is off.`] : []),
+    asideBy === 'bot'
+      ? 'Its configuration is set aside, so that it neither boots nor is backed up here. Its disks and its number are kept.'
+      : 'Its start at boot is switched off. Backup jobs still take it, until root types the line that the result has.',
+  ];
+  if (onward?.way === 'overwrite')
+    lines.push('An older copy has its number in the other cluster. Set that aside first to spare an overwrite.');
+  const goesOffline = wasRunning && onward?.way !== 'fetch';
+  const dangers = dangersOf(
+    'interrupts',
+    goesOffline ? ['The guest is offline until it runs in the other cluster.'] : [],
+  );
+  return previewCard(plan, lines, { dangers, states: { aside: true, backup: storage !== undefined } });
+}
+
+export function olderCopyOffers(plans: readonly AsidePlan[]): readonly CommandOffer[] {
+  return offersFor(plans, 'overwrite', (vmids, cluster) => [
+    { label: 'Set the older copies aside first', command: 'shutdown', options: { vmid: vmids, aside: 'yes', cluster } },
+  ]);
+}
+
+export function setAsideResult(plan: AsidePlan, run: RunRecord): CardWithOffers {
+  const { asideBy, node, storage } = plan.intent;
+  const { lines = [], offers } = resultOfSetAsides([plan]);
+  const label = guestLabel(guestOfPlan(plan));
+  if (asideBy === 'root') {
+    const card = resultCard(`${label} is off, but NOT set aside yet`, run, lines);
+    return { ...card, tone: 'warning', offers, code: [setAsideLine([guestOfPlan(plan)])] };
+  }
+  return { ...resultCard(`${label} is ${storage ? 'backed up and ' : ''}set aside on ${node}`, run, lines), offers };
+}
+
+export function resultOfSetAsides(plans: readonly AsidePlan[]): CardWithOffers {
+  const lines: CardText[] = [];
+  const kept = plans.find(({ intent }) => intent.asideBy === 'bot');
+  if (kept) {
+    const back = commandText('recover', { vmid: kept.target.id, target: kept.intent.node, cluster: kept.cluster });
+    lines.push(cardText`The disks are kept. To take a guest back as it is: ${back}`);
+  }
+  const forRoot = new Set(plans.filter(({ intent }) => intent.asideBy === 'root').map(({ intent }) => intent.node));
+  if (forRoot.size > 0)
+    lines.push(
+      `Next: type what stands below as root on ${[...forRoot].join(' or ')}. Until then, backup jobs go on saving the stopped copy.`,
+    );
+  const goes = (way: OnwardWay['way']) => plans.some(({ intent }) => intent.onward?.way === way);
+  if (goes('restore')) lines.push('Next: restore in the other cluster, with the button.');
+  if (goes('overwrite'))
+    lines.push('Next: overwrite the older copy in the other cluster. That plan has a button for the newer backup.');
+  if (goes('fetch')) lines.push('The other cluster has the current copy. The button moves it here, whenever you want.');
+  return { title: '', tone: 'good', lines, offers: onwardOffers(plans) };
+}
+
+function onwardOffers(plans: readonly AsidePlan[]): readonly CommandOffer[] {
+  const orderOf = ({ intent }: AsidePlan) => intent.startOrder ?? Number.MAX_SAFE_INTEGER;
+  const inOrder = plans.toSorted((a, b) => orderOf(a) - orderOf(b));
+  const ran = inOrder.filter(({ intent }) => intent.wasRunning);
+  const wereOff = inOrder.filter(({ intent }) => !intent.wasRunning);
+  const restore = (label: string, vmid: string, cluster: string, start: string): CommandOffer => ({
+    label,
+    command: 'restore',
+    options: { vmid, overwrite: 'yes', start, cluster },
+    plansSlowly: true,
+  });
+  // A list takes only free numbers.
+  const overwrites = inOrder.flatMap(({ intent: { onward, wasRunning }, target: { id } }) =>
+    onward?.way === 'overwrite' ? restore(`Overwrite ${id} there`, id, onward.cluster, wasRunning ? 'yes' : 'no') : [],
+  );
+  return [
+    ...offersFor(ran, 'restore', (vmids, cluster, what) => [
+      { ...restore(`Restore and start ${what} there`, vmids, cluster, 'yes'), style: 'primary' },
+    ]),
+    ...offersFor(wereOff, 'restore', (vmids, cluster, what) => [
+      restore(`Restore ${what} there`, vmids, cluster, 'no'),
+    ]),
+    ...offersFor(inOrder, 'fetch', (vmid, cluster, what) => [
+      {
+        label: `Move ${what} here`,
+        command: 'shutdown',
+        options: { vmid, backup: 'yes', aside: 'yes', cluster },
+        plansSlowly: true,
+      },
+    ]),
+    ...overwrites,
+  ];
+}
+
+/** Makes the buttons for the guests that go this way, once for each cluster. */
+function offersFor(
+  plans: readonly AsidePlan[],
+  way: OnwardWay['way'],
+  make: (vmids: string, cluster: string, what: string) => readonly CommandOffer[],
+): readonly CommandOffer[] {
+  const going = plans.flatMap(({ intent: { onward }, target }) =>
+    onward?.way === way ? { ...onward, ...target } : [],
+  );
+  return [...Map.groupBy(going, ({ cluster }) => cluster)].flatMap(([cluster, guests]) => {
+    const vmids = guests.map(({ id }) => id).join();
+    return make(vmids, cluster, guests.length === 1 ? vmids : countOf(guests.length, 'guest'));
+  });
+}

@@ -1,0 +1,104 @@
+import { isOwnBackup } from '../../../src/core/backups/backup-owner.ts';
+import type { BackupStorage } from '../../../src/core/backups/backups.ts';
+import { isSameBackupPlace } from '../../../src/core/backups/same-place.ts';
+import { newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
+import type { Backup, GuestDetail, VisibleCluster } from '../../../src/core/cluster/cluster.ts';
+import type { PlanContext } from '../../../src/core/commands/command.ts';
+import { unlessFailed } from '../../../src/core/failure.ts';
+import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
+import { whyNodePathsNeedRoot, whyProxmoxRefusesToken } from '../../../src/core/recovery/needs-root.ts';
+import { asOptional } from '../../../src/core/waiting/bystanders.ts';
+import { listStoredBackups } from '../../backup/destination/storage.ts';
+import { dataBindMountsOf } from '../bind-mounts.ts';
+
+/** Reads whether other clusters could restore a guest. Only those that the asker may see are asked. */
+
+export type RestoreObstacle =
+  | { readonly kind: 'silent' | 'number-taken' | 'lacks-storage' | 'lacks-key' | 'not-allowed' }
+  /** The user of its storage does not own the backups. */
+  | { readonly kind: 'sees-no-backup'; readonly user: string | undefined }
+  | { readonly kind: 'needs-root'; readonly why: string };
+
+export interface RestoreRoute {
+  readonly cluster: string;
+  /** The storage of this cluster through which the guest would go. */
+  readonly place: BackupStorage;
+  /** The guest's newest backup there. */
+  readonly backup: Backup | undefined;
+  readonly obstacle: RestoreObstacle | undefined;
+}
+
+/** `twinClusters` have a twin under the guest's number. */
+export async function readRestoreRoutes(
+  guest: GuestDetail,
+  twinClusters: readonly string[],
+  context: PlanContext,
+): Promise<readonly RestoreRoute[]> {
+  const others = context.clusters.filter(({ name }) => name !== context.reader.name);
+  if (others.length === 0) return [];
+  const routes = (await readSharablePlaces(guest, context)).flatMap((source) =>
+    others.map(async ({ name, reader }): Promise<RestoreRoute> => {
+      const read = async () => ({ obstacle: await findObstacle(guest, source, reader, twinClusters.includes(name)) });
+      const answer = await unlessFailed(() => asOptional(read));
+      return { cluster: name, ...source, obstacle: answer ? answer.obstacle : { kind: 'silent' } };
+    }),
+  );
+  return Promise.all(routes);
+}
+
+type Source = Pick<RestoreRoute, 'place' | 'backup'>;
+
+/** If jobs write to some of the storages on servers, the others may be meant only for reading. */
+async function readSharablePlaces(guest: GuestDetail, context: PlanContext): Promise<readonly Source[]> {
+  const { everything } = context;
+  const [places, storages, jobs = []] = await Promise.all([
+    everything.backupStorages(),
+    everything.storages(guest.node),
+    unlessFailed(() => everything.backupJobs(), 'no-privilege'),
+  ]);
+  const remote = places.flatMap((place) => {
+    const storage = storages.find(({ id, active }) => active && id === place.id);
+    return storage && place.settings['server'] ? [{ place, storage }] : [];
+  });
+  const writtenBy = (some: typeof jobs) => remote.filter(({ place }) => some.some((job) => job.storage === place.id));
+  const ofGuest = writtenBy(jobs.filter((job) => backupJobIncludes(job, guest)));
+  const chosen = [ofGuest, writtenBy(jobs), remote].find((some) => some.length > 0) ?? [];
+  return Promise.all(
+    chosen.map(async ({ place, storage }) => {
+      const stored = await listStoredBackups(guest.vmid, guest.node, storage, context);
+      return { place, backup: newestUsableBackup(stored.filter((one) => isOwnBackup(one) || one.twin)) };
+    }),
+  );
+}
+
+const withoutStorage = (volid: string): string => volid.slice(volid.indexOf(':'));
+
+async function findObstacle(
+  guest: GuestDetail,
+  { place, backup }: Source,
+  other: VisibleCluster,
+  hasTwin: boolean,
+): Promise<RestoreObstacle | undefined> {
+  const theirs = (await other.backupStorages()).find((one) => isSameBackupPlace(place, one));
+  const nodes = (await other.nodes()).filter(({ online }) => online);
+  const node = nodes.find(({ name }) => theirs?.nodes?.includes(name) ?? true);
+  if (!theirs || !node) return { kind: 'lacks-storage' };
+  if (place.encrypted && !theirs.encrypted) return { kind: 'lacks-key' };
+  if (!hasTwin && !(await other.vmidFree(guest.vmid))) return { kind: 'number-taken' };
+  const why =
+    whyProxmoxRefusesToken(guest.type, guest, await other.permissions()) ??
+    whyNodePathsNeedRoot(
+      guest.type,
+      dataBindMountsOf(guest).map(({ key }) => key),
+    );
+  if (why) return { kind: 'needs-root', why };
+  if (!backup) return undefined;
+  const listed = await other.contents(node.name, theirs.id);
+  if (!listed.some(({ volid }) => withoutStorage(volid) === withoutStorage(backup.volid)))
+    return { kind: 'sees-no-backup', user: theirs.settings['username'] };
+  if (hasTwin) return undefined;
+  // The restore finds its guest in the same way, which opens a backup and asks the policies.
+  const found = await unlessFailed(() => other.findDestroyedGuest(String(guest.vmid), guest.type, node.name));
+  if (found) return undefined;
+  return { kind: place.encrypted ? 'lacks-key' : 'not-allowed' };
+}

@@ -1,0 +1,169 @@
+import { toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
+import { asLeftOut } from '../../../src/core/changes/joint-text.ts';
+import type { Fact } from '../../../src/core/chat/card.ts';
+import type { Guest, GuestDetail } from '../../../src/core/cluster/cluster.ts';
+import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
+import { Failed, failure, plainFailure, refusingAs, throwRefusal } from '../../../src/core/failure.ts';
+import { haSid } from '../../../src/core/ha/ha.ts';
+import { leaveCall } from '../../../src/core/operations/guest/leave.ts';
+import { setAsideLine, setAsideOf } from '../../../src/core/operations/guest/set-aside.ts';
+import { guestLock } from '../../../src/core/plans/lock-names.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
+import { timeOfRun } from '../../../src/core/plans/set-time.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { assertStatusKnown } from '../../../src/core/pve/guest-status.ts';
+import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
+import { hostsBot } from '../../../src/core/site/hosts-bot.ts';
+import type { SetAside } from '../../../src/core/store/set-aside.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
+import { formatDayNear } from '../../../src/core/text/format.ts';
+import { networkMarksOf } from '../../../src/core/twins/history.ts';
+import { mayTwinRun } from '../../../src/core/twins/twin.ts';
+import { backupRun } from '../../backup/run.ts';
+import { guestTarget } from '../../cards/change-cards.ts';
+import { requireGuestReachable } from '../../operations/preconditions.ts';
+import { disksNotBackedUp } from '../backups.ts';
+import { readHaService } from '../ha-and-tags.ts';
+import { disableInHaStep } from '../recover/restore-on-running-node.ts';
+import { assertNotPaused, DEFAULT_SHUTDOWN_SECONDS } from '../shutdown-limits.ts';
+import type { SetAsideIntent } from './intent.ts';
+import { judgeSetAside, type SetAsideLeave } from './judge.ts';
+import { readRestoreRoutes } from './other-clusters.ts';
+import { describeSetAsideRefusal } from './refusals.ts';
+import { stepsToSetAside } from './steps.ts';
+
+/** Plans `shutdown aside:yes`: the guest goes on in another cluster, and here it neither boots nor is backed up. */
+
+export interface SetAsideRequest {
+  readonly timeout?: number | undefined;
+  readonly backup?: boolean | undefined;
+}
+
+type Context = PlanContext<SetAsideIntent>;
+
+export async function planSetAside(
+  listed: Guest,
+  { backup: backsUp = false, timeout }: SetAsideRequest,
+  context: Context,
+): Promise<PlanBody<SetAsideIntent>> {
+  const { clock, previous, reader } = context;
+  const refusal = `${guestLabel(listed)} was not set aside`;
+  return refusingAs(refusal, async () => {
+    await requireGuestReachable(listed, context);
+    const guest = await reader.guestDetail(listed);
+    assertStatusKnown(guest);
+    assertNotPaused(guest);
+    const { twins, leave } = await askJudge(guest, backsUp, refusal, context);
+    const until = previous?.intent.until ?? Math.floor(toSeconds(timeOfRun(context, clock.now())));
+    const { aside, whyRoot } = await rehearseSettingAside(guest, until, context);
+    const storage = backsUp ? leave.route?.place.id : undefined;
+    const backup = storage === undefined ? undefined : await planBackup(guest, storage, context);
+    const steps = stepsToSetAside({
+      guest,
+      aside,
+      seconds: timeout ?? DEFAULT_SHUTDOWN_SECONDS[guest.type],
+      mayTwinRun: twins.some(mayTwinRun),
+      backup: backup?.steps ?? [],
+      leaveHa: aside ? await planLeavingHa(guest, context) : [],
+    });
+    if (steps.length === 0) refuseForRoot(guest, whyRoot, refusal, context);
+    const { node, startup, type, vmid } = guest;
+    // What the other cluster does meanwhile changes only a button, and so voids no approval.
+    const onward = previous ? previous.intent.onward : leave.onward;
+    const wasRunning = guest.status !== 'stopped';
+    return {
+      refusal,
+      target: guestTarget(guest, { identity: guest.mac }),
+      title: `${titleVerbs(wasRunning, backsUp, aside !== undefined)} ${guestLabel(guest)} on ${node}`,
+      intent: { asideBy: aside ? 'bot' : 'root', type, node, until, wasRunning, storage, startOrder: startup, onward },
+      guards: [`guest:${guest.status}`, ...(backup?.guards ?? [])],
+      observations: whyRoot ? [rootFact(whyRoot)] : [],
+      risks: [...dangersOfLeaving(guest, leave, context), ...(backup?.risks ?? [])],
+      steps,
+      locks: backup?.locks ?? [guestLock(reader.name, vmid)],
+      // Root's line does the rest, so the policies are asked the same.
+      ...(!aside && { also: [{ action: `${GUEST_NOUN[type]}.restore`, risk: 'disruptive' as const }] }),
+    };
+  });
+}
+
+async function askJudge(guest: GuestDetail, backsUp: boolean, what: string, context: Context) {
+  const twins = (await context.everything.twinsOf?.({ ...guest, network: networkMarksOf(guest) })) ?? [];
+  const twinClusters = twins.map(({ cluster }) => cluster);
+  const routes = backsUp || twins.length === 0 ? await readRestoreRoutes(guest, twinClusters, context) : [];
+  const verdict = judgeSetAside({
+    hostsBot: hostsBot(context.bot, guest.name, guest.networks),
+    backsUp,
+    twins,
+    routes,
+  });
+  if (!('refusal' in verdict)) return { twins, leave: verdict };
+  const refused = new Failed(failure('conflict', { what, ...describeSetAsideRefusal(verdict, context.reader.name) }));
+  // The button of an alert has all stale twins, and the others must not go on running twice.
+  throw verdict.refusal === 'hosts-bot' && context.joint ? asLeftOut(refused) : refused;
+}
+
+/** Whatever keeps the node from it, the guest can still be kept from running. */
+async function rehearseSettingAside(
+  guest: GuestDetail,
+  until: number,
+  { nodes, reader }: Context,
+): Promise<{ readonly aside?: SetAside; readonly whyRoot?: string }> {
+  const { node, type, vmid } = guest;
+  if (!nodes.has(node)) return { whyRoot: `The bot has no SSH access to ${node}` };
+  try {
+    const { config, digest } = await nodes.lostGuest(node, { vmid, type, from: node, aside: true });
+    if (digest === undefined) return { whyRoot: `${node} does not report its configuration` };
+    const aside = { ...setAsideOf(reader.name, guest, { config, digest }, until), mayGoHome: false };
+    await nodes.dryRun(leaveCall(aside));
+    return { aside };
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    return { whyRoot: `${node} does not let the bot set it aside: ${plainFailure(error.failure).why}` };
+  }
+}
+
+/** The guest is stopped by then, so nothing suspends it. */
+async function planBackup({ vmid }: Guest, storage: string, context: Context) {
+  const wanted = { vmid: String(vmid), storage, mode: undefined, node: undefined, job: undefined };
+  const plan = await backupRun.plan(wanted, { ...context, previous: undefined });
+  return { ...plan, risks: plan.risks?.filter(({ code }) => code !== 'suspends') };
+}
+
+/** The node gives up only a guest that HA cannot start. */
+async function planLeavingHa(guest: GuestDetail, context: Context) {
+  const service = await readHaService(context, guest);
+  if (!service || service.requested === 'disabled') return [];
+  return [await disableInHaStep(guest, `ha-manager set ${haSid(guest)} --state disabled`, context)];
+}
+
+function refuseForRoot(guest: Guest, whyRoot: string | undefined, what: string, { joint }: Context): never {
+  const why = `It is stopped, and does not start at boot. ${whyRoot}`;
+  const next = cardText`as root on ${guest.node}: ${asCode(setAsideLine([guest]))}`;
+  if (joint) throw asLeftOut(new Failed(failure('conflict', { what, why, next })));
+  return throwRefusal('conflict', { why, next });
+}
+
+const rootFact = (value: string): Fact => ({ label: 'Root has to set it aside', value, stands: 'in-summary' });
+
+function titleVerbs(shutsDown: boolean, backsUp: boolean, setsAside: boolean): string {
+  const last = setsAside ? 'set aside' : 'keep off';
+  if (shutsDown) return backsUp ? `Shut down, back up and ${last}` : `Shut down and ${last}`;
+  if (backsUp) return `Back up and ${last}`;
+  return setsAside ? 'Set aside' : 'Keep off';
+}
+
+function dangersOfLeaving(guest: GuestDetail, leave: SetAsideLeave, { clock, zone }: Context): PlanDanger[] {
+  const { leavesDataBehind, route } = leave;
+  const dangers: PlanDanger[] = [];
+  if (leavesDataBehind) {
+    const since = route?.backup && formatDayNear(toMs(route.backup.at), clock.now(), zone);
+    const lacking = since ? `Its last backup is of ${since}` : 'Its copy in the other cluster may have older data';
+    const says = `${lacking}. What it has written since stays only on its kept disks, unless you add backup:yes.`;
+    dangers.push({ code: 'newer-copy', says });
+  }
+  const unsaved = route ? disksNotBackedUp(guest) : [];
+  if (unsaved.length > 0)
+    dangers.push({ code: 'not-in-backup', says: `No backup holds ${unsaved.join(', ')}. That data stays here.` });
+  return dangers;
+}
