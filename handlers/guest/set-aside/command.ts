@@ -21,7 +21,7 @@ const onlySetAside = (plans: readonly Plan[]) => plans.filter(isSetAsidePlan);
 
 /** With `aside:yes`, a shutdown has a plan and cards of its own. */
 export function shutdownCommand(type: GuestType): ChangeCommand<ShutdownOptions, Intent> {
-  const plain = powerCommand(type, 'shutdown');
+  const { splitByGuest: _, ...plain } = powerCommand(type, 'shutdown');
   return {
     ...plain,
     examples: [...plain.examples, `${plain.examples[0]} backup:yes aside:yes`],

@@ -111,7 +111,8 @@ export async function openWorldOnFleet(start: (clock: ManualClock) => Promise<Fl
   let bot: Bot | undefined;
   let store: SqlStore | undefined;
 
-  async function startBot(): Promise<void> {
+  /** `prepare` gets the bot before it resumes any run. */
+  async function startBot(prepare?: (parts: { bot: Bot; store: SqlStore }) => void): Promise<void> {
     const log = makeLog('error', { write: (line) => logged.push(line) });
     const { botToken, appToken, apiUrl } = slack;
     const { now } = clock;
@@ -134,6 +135,7 @@ export async function openWorldOnFleet(start: (clock: ManualClock) => Promise<Fl
       wires: systemClock,
       log,
     });
+    prepare?.({ bot, store });
     await bot.start();
     await botLooks(bot);
   }

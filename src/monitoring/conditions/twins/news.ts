@@ -1,7 +1,7 @@
 import { worded } from '../../../core/alerts/advice.ts';
 import type { GuestName } from '../../../core/alerts/news.ts';
 import type { CardText, CommandOffer } from '../../../core/chat/card.ts';
-import { MAX_GUESTS_PER_REQUEST } from '../../../core/commands/guest-selection.ts';
+import { setAsideOffers } from './offers.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { twinsAlertKey } from '../../../core/twins/accepted.ts';
 import type { StaleTwin } from '../../../core/twins/stale.ts';
@@ -75,7 +75,7 @@ function wordPairs(pairs: Pairs, cluster: string, introduced: string, other: str
   ];
   if (pairs.some(({ isUnseen }) => isUnseen)) lines.push('One side does not answer now, and its copies may still run.');
   const choice = pairs.every(({ stale }) => stale) ? 'the stale copies' : 'the copies with the older data';
-  const says = `shut down ${choice}. If both are meant to run, mark this alert as expected.`;
+  const says = `set ${choice} aside, which keeps their disks. If both are meant to run, mark this alert as expected.`;
   const title = cardText`Runs TWICE: ${listOf(pairs, 3)}, in ${cluster} and in ${introduced}`;
   return worded(title, lines, { id: 'stop-one', says, needs: [] });
 }
@@ -85,13 +85,11 @@ function wordPairs(pairs: Pairs, cluster: string, introduced: string, other: str
  * works in the channel of the other.
  */
 function staleTwinOffers(pairs: Pairs, place: StaleTwin, cluster: string): CommandOffer[] {
-  const offerFor = (stale: RunningPair['stale'], label: string, style?: 'primary'): CommandOffer[] => {
-    const vmids = pairs.filter((pair) => pair.stale === stale).map(({ guest }) => guest.vmid);
-    const options = { vmid: vmids.slice(0, MAX_GUESTS_PER_REQUEST).join(), cluster };
-    return vmids.length > 0 ? [{ label, style, command: 'shutdown', options, plansSlowly: true }] : [];
-  };
+  const vmidsOf = (stale: RunningPair['stale']) => pairs.flatMap((pair) => (pair.stale === stale ? pair.guest.vmid : []));
+  const named = place === 'there' ? cluster : undefined;
+  const ofStale = setAsideOffers(vmidsOf(place), `Set aside the stale copies in ${cluster}`, named);
   return [
-    ...offerFor(place, `Shut down the stale copies in ${cluster}`, 'primary'),
-    ...offerFor(undefined, `Shut down the copies in ${cluster}`),
+    ...ofStale.map((offer): CommandOffer => ({ ...offer, style: 'primary' })),
+    ...setAsideOffers(vmidsOf(undefined), `Set aside the copies in ${cluster}`, named),
   ];
 }

@@ -14,7 +14,7 @@ async function failOver(world: SpareWorld): Promise<void> {
 const openTwinAlerts = async ({ store }: SpareWorld) =>
   (await store.incidents({ states: ['open'] })).filter(({ kind }) => kind === 'guest-twin-runs');
 
-test('a host that boots beside its spare is paged at once, and the button shuts its stale copies down', async () => {
+test('a host that boots beside its spare is paged at once, and the button sets its stale copies aside', async () => {
   const world = await openSpareWorld();
   await failOver(world);
 
@@ -29,11 +29,14 @@ test('a host that boots beside its spare is paged at once, and the button shuts 
     'All back',
   );
 
-  await world.carriesOut(await world.presses('Shut down the stale copies in prod'));
+  await world.carriesOut(await world.presses('Set aside the stale copies in prod'));
   await world.passes(1, 0.5);
 
   expect([world.guest('prod', 101)?.running === true, world.guest('spare', 101)?.running]).toEqual([false, true]);
   expect(await openTwinAlerts(world)).toEqual([]);
+  const back = await world.types('recover 101 target:virt1 cluster:prod');
+  expect(back.text).toContain('starts at boot, and would then run TWICE');
+  await world.carriesOut(back);
   const { text, request } = await world.types('start 101 cluster:prod');
   expect(text).toContain('CT 101 wiki would run TWICE: it runs in another cluster');
   expect(request?.plan.risks.map(({ code }) => code)).toContain('runs-twice');
@@ -49,7 +52,7 @@ test('a button for the other cluster acts there from the channel of this one, wh
   });
 
   expect((await world.types('shutdown 101 cluster:spare')).text).toContain('wrong channel');
-  await world.carriesOut(await world.presses('Shut down the copies in spare'));
+  await world.carriesOut(await world.presses('Set aside the copies in spare'));
 
   expect([world.guest('prod', 101)?.running, world.guest('spare', 101)?.running === true]).toEqual([true, false]);
 });
