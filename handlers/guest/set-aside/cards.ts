@@ -40,7 +40,12 @@ export function previewSetAside(plan: AsidePlan): PlanPreview {
 
 export function olderCopyOffers(plans: readonly AsidePlan[]): readonly CommandOffer[] {
   return offersFor(plans, 'overwrite', (vmids, cluster) => [
-    { label: 'Set the older copies aside first', command: 'shutdown', options: { vmid: vmids, aside: 'yes', cluster } },
+    {
+      label: 'Set the older copies aside first',
+      command: 'shutdown',
+      options: { vmid: vmids, aside: 'yes', cluster },
+      plansSlowly: true,
+    },
   ]);
 }
 

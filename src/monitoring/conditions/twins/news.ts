@@ -1,12 +1,12 @@
 import { worded } from '../../../core/alerts/advice.ts';
 import type { GuestName } from '../../../core/alerts/news.ts';
 import type { CardText, CommandOffer } from '../../../core/chat/card.ts';
-import { setAsideOffers } from './offers.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { twinsAlertKey } from '../../../core/twins/accepted.ts';
 import type { StaleTwin } from '../../../core/twins/stale.ts';
 import { guestList } from '../../detection/guest-names.ts';
 import type { Trouble } from '../../detection/tracking.ts';
+import { setAsideOffers } from './offers.ts';
 
 /** Words the alert about twins that both run, and gives it its buttons. */
 
@@ -85,11 +85,11 @@ function wordPairs(pairs: Pairs, cluster: string, introduced: string, other: str
  * works in the channel of the other.
  */
 function staleTwinOffers(pairs: Pairs, place: StaleTwin, cluster: string): CommandOffer[] {
-  const vmidsOf = (stale: RunningPair['stale']) => pairs.flatMap((pair) => (pair.stale === stale ? pair.guest.vmid : []));
-  const named = place === 'there' ? cluster : undefined;
-  const ofStale = setAsideOffers(vmidsOf(place), `Set aside the stale copies in ${cluster}`, named);
+  const vmidsOf = (stale: RunningPair['stale']) =>
+    pairs.flatMap((pair) => (pair.stale === stale ? pair.guest.vmid : []));
+  const ofStale = setAsideOffers(vmidsOf(place), `Set aside the stale copies in ${cluster}`, cluster);
   return [
     ...ofStale.map((offer): CommandOffer => ({ ...offer, style: 'primary' })),
-    ...setAsideOffers(vmidsOf(undefined), `Set aside the copies in ${cluster}`, named),
+    ...setAsideOffers(vmidsOf(undefined), `Set aside the copies in ${cluster}`, cluster),
   ];
 }

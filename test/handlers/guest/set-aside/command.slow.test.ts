@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { keepConfig } from '../../../../adapters/simulator/node-program/set-aside.ts';
 import {
   backupServerStorage,
   HOST,
@@ -42,7 +43,7 @@ test('twelve guests go to the spare and home on three approvals, and one for the
   await world.carriesOut(`restore ${TWELVE} overwrite:yes start:yes cluster:spare`);
   expect(running(world, 'spare', TWELVE)).toEqual(TWELVE);
 
-  await world.boots('prod', 1.5);
+  await world.boots('prod', 3);
   await presses(world, 'Set aside the stale copies in prod');
   const heard = await world.hears(() => reboots(world, 'prod'));
   expect(running(world, 'prod', TWELVE)).toEqual([]);
@@ -56,7 +57,7 @@ test('twelve guests go to the spare and home on three approvals, and one for the
 
   expect([running(world, 'prod', TWELVE), running(world, 'spare', TWELVE)]).toEqual([TWELVE, []]);
   expect(new Set(CONTAINERS.map((vmid) => world.readNote('prod', vmid)))).toEqual(new Set(['written on the spare']));
-  expect(world.guest('prod', 101)?.config.onboot).toBe(1);
+  expect(Number(world.guest('prod', 101)?.config.onboot)).toBe(1);
   expect(world.prod.disks.on('virt1', 101)).toHaveLength(2);
   expect(await world.store.requests({ limit: 20 })).toHaveLength(4);
   expect(await openAlerts(world)).toEqual(['prod old-disks-kept']);
@@ -88,11 +89,31 @@ test('a spare with a namespace of its own gets root’s line, and without the no
   const apart = await openSpareWorld({ sites: { spare } });
   expect((await apart.types('shutdown 101 backup:yes aside:yes')).text).toContain('pvesm add pbs pbs-prod');
 
-  const world = await openSpareWorld({ cluster: () => ({ shell: undefined }) });
+  const world = await openSpareWorld();
+  const config = world.prod.nodeProgram('virt1').config!;
+  config.verbs = config.verbs.filter((verb) => verb !== 'guest.adopt');
   const { text } = await world.carriesOut('shutdown 100,101 backup:yes aside:yes');
   if (process.env['SHOW']) console.log(text);
   expect(text).toContain('for g in virt1/lxc/101; do');
-  expect(world.guest('prod', 101)).toMatchObject({ running: false, config: { onboot: 0 } });
+  expect(running(world, 'prod', [100, 101])).toEqual([]);
+  expect(Number(world.guest('prod', 101)?.config.onboot)).toBe(0);
+  await presses(world, 'Restore and start 2 guests there');
+  expect(Number(world.guest('spare', 101)?.config.onboot)).toBe(1);
+});
+
+test('a host whose configs root has set aside is not told to restore the guests that run on the spare', async () => {
+  const world = await openSpareWorld();
+  await world.dies('prod');
+  for (const vmid of [100, 101, 102]) {
+    await world.restoresInProxmox('spare', vmid);
+    keepConfig(world.prod.world, world.guest('prod', vmid)!);
+  }
+  await world.passes(1, 0.5);
+
+  const { messages, replies } = await world.hears(() => world.boots('prod', 1).then(() => world.passes(8, 2)));
+
+  expect([...messages, ...replies].map(({ text }) => text).join()).not.toMatch(/NOT back|new installation|All back/);
+  expect(await openAlerts(world)).toEqual([]);
 });
 
 /** The bot dies right before it would write a row of the journal, once for each such row that `isChosen`. */

@@ -1,6 +1,12 @@
 import { expect, test } from 'vitest';
 import { DAY, toMs } from '../../../../src/core/basics/time-units.ts';
-import { isGuestDestroyed, readRecentlySetAside, reservationsOfHeld } from '../../../../src/core/store/set-aside.ts';
+import {
+  AWAY_RECORDS,
+  isGuestDestroyed,
+  readRecentlySetAside,
+  reservationsOfHeld,
+  setAsideKey,
+} from '../../../../src/core/store/set-aside.ts';
 import { keeping, setAside } from '../../../support/commands/set-aside.ts';
 
 const HELD = setAside({ isNumberHeld: true });
@@ -23,4 +29,14 @@ test('a held number and its address are reserved against every request but the o
   const records = await readRecentlySetAside(keeping([HELD, setAside({ vmid: 104 })], 0), 'off', 0);
   expect(reservationsOfHeld(records, undefined)).toEqual(['held/off/103', 'address/off/10.1.0.103']);
   expect(reservationsOfHeld(records, 'r-0')).toEqual([]);
+});
+
+test.each([
+  ['a guest that has left for another cluster keeps its number after a week', HELD, HELD.until, 1],
+  ['not by the mark of an earlier record', HELD, HELD.until - 1, 0],
+  ['nor once it is restored', setAside(), HELD.until, 0],
+])('%s', async (_, record, until, count) => {
+  const mark = { shelf: AWAY_RECORDS, key: setAsideKey(record), value: { until }, run: 'r-0', at: 0 };
+  const entries = async (shelf: string) => (shelf === AWAY_RECORDS ? [mark] : keeping([record], 0).entries(shelf));
+  expect(await readRecentlySetAside({ entries }, 'off', toMs(30 * DAY))).toHaveLength(count);
 });

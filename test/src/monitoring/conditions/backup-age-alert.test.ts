@@ -1,7 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { DAY, HOUR } from '../../../../src/core/basics/time-units.ts';
+import { failedBackupOffers } from '../../../../src/incidents/backups/failed-backups.ts';
+import { assessBackupAges } from '../../../../src/monitoring/conditions/backup-age-alert.ts';
 import { type Case, nightlyJobOf, PolledCluster } from '../alert-state.ts';
-import { failed, monitoring } from '../detectors/backups/listed-archives.ts';
+import { failed, guest, NOW as LISTED_AT, monitoring, old } from '../detectors/backups/listed-archives.ts';
 import { saidOf } from '../recorded-cases.ts';
 import { NOW } from '../sample-resources.ts';
 
@@ -74,4 +76,16 @@ test.each([
   erp.sees('/cluster/backup', [later]);
   erp.lists(row ? [row] : [], 4);
   expect(erp.history('backup-age')).toEqual(['opens', `unseen: old backups of ${name}`]);
+});
+
+test.each([
+  ['a stale twin gets a button to set it aside, and none to back it up', true, ['Set aside the stale copies']],
+  ['the twin with the newer data is retried', false, ['Retry 102']],
+])('with an old backup, %s', (_, isStaleHere, labels) => {
+  const { memory, sees, world } = monitoring();
+  sees([old]);
+  const context = { at: LISTED_AT, world: { ...world, runningTwins: { 102: { isStaleHere } } } };
+  const [trouble] = assessBackupAges(memory, [guest] as never, context as never).troubles;
+  const offers = [...(trouble?.offers ?? []), ...failedBackupOffers([trouble as never])];
+  expect(offers.map(({ label }) => label)).toEqual(labels);
 });

@@ -15,6 +15,7 @@ test.each<[string, GuestBackup[], object, object, [number[], string] | undefined
   ['also where the restore had locked it', [backup(100), backup(101, 'CT is locked (create)')], HELD, {}, [[100], 'OK']],
   ['also where the restore ended during the job', [backup(100), MISSING], releasedAt(START + 1), {}, [[100], 'OK']],
   ['has worked if only the copy of a test failed', [backup(100), backup(101, 'no space')], copy(), {}, [[100], 'OK']],
+  ['has worked if it only missed a guest that has left for another cluster', [backup(100), MISSING], { away: [101] }, {}, [[100], 'OK']],
   ['is no news if it had nothing else', [MISSING], HELD, {}, undefined],
   ['keeps the failure of another guest', [backup(100, 'no space'), MISSING], HELD, {}, [[100], 'job errors']],
   ['keeps another failure of the waiting guest', [backup(101, 'no space')], HELD, {}, [[101], 'job errors']],

@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest';
 import type { JudgedKeptDisks } from '../../../../src/core/old-disks/read.ts';
 import type { KeptRecord } from '../../../../src/core/store/kept-records.ts';
-import { forgetNamesInUse, updateKeptContents } from '../../../../src/monitoring/polling/kept-records-upkeep.ts';
+import {
+  forgetNamesInUse,
+  releaseNumbersOfAway,
+  updateKeptContents,
+} from '../../../../src/monitoring/polling/kept-records-upkeep.ts';
 import { contextOf, type Given, guest, scenarioWith, unanswered, underHa } from '../../../support/commands/scenario.ts';
 import { judgedKept, OLD_DISK, setAside } from '../../../support/commands/set-aside.ts';
 
@@ -52,4 +56,20 @@ test.each<[string, Partial<JudgedKeptDisks>, object, number]>([
   const { written, parts } = storeWith(stored);
   await forgetNamesInUse([judgedKept(kept)], parts);
   expect(written).toEqual(Array(writes).fill(setAside({ volumes: [] })));
+});
+
+// biome-ignore format: this is a table
+test.each<[string, Partial<JudgedKeptDisks>, number, boolean]>([
+  ['is kept while its disks exist', { guest: undefined }, 9000, false],
+  ['is free once they are gone', { guest: undefined, volids: [] }, 1, true],
+  ['is kept while its run may still set the guest aside', { volids: [], inUse: [OLD_DISK] }, 1, false],
+  ['is free once root has brought the guest back', { volids: [], inUse: [OLD_DISK] }, 61, true],
+  ['is kept during a restore', { guest: { ...judgedKept().guest!, lock: 'create' } }, 61, false],
+])('the number of a guest that is away %s', async (_, kept, minutes, isReleased) => {
+  const aside = setAside({ isNumberHeld: true });
+  const written: unknown[] = [];
+  const store = { keptRecord: async () => ({ at: 0 }), writeRecord: async ({ value }: KeptRecord) => void written.push(value) };
+  const parts = { store, clock: { now: () => minutes * 60_000 } } as never;
+  await releaseNumbersOfAway([{ ...aside, run: 'r', writtenAt: 0 }], [judgedKept({ aside, ...kept })], parts);
+  expect(written).toEqual(isReleased ? [setAside()] : []);
 });

@@ -97,3 +97,17 @@ test('after a reboot, a replay has its row', () => {
   const rows = news.filter(({ kind }) => kind.startsWith('host-')).map((row) => JSON.parse(newsAsJsonLine(row)));
   expect(rows).toMatchObject([{ kind: 'host-trouble', incident: 'nodes/a/reboot', missing: ['1 service'] }]);
 });
+
+// biome-ignore format: this is a table
+test.each([
+  ['that was set aside is not missed', { away: [101] }, [], 'In another cluster, and not to be started here: 101'],
+  ['that has vanished and runs on a spare is not missed', { runningTwins: { 101: { isStaleHere: false } } }, [], 'In another cluster'],
+  ['that is a stale twin is not to be started', { runningTwins: { 101: { isStaleHere: true } } }, [guest(101)], 'In another cluster'],
+  ['that may be newer than its twin is still down', { runningTwins: { 101: { isStaleHere: false } } }, [guest(101)], '^NOT back'],
+])('after an outage, a guest %s', (_name, otherClusters, rows, expected) => {
+  const cluster = new HostsDriver();
+  cluster.rows = [guest(101, { status: 'running' })];
+  cluster.answers['/nodes/a/lxc/101/config'] = { onboot: 1 };
+  Object.assign(cluster.reboots('node-lost'), { otherClusters, rows });
+  expect(cluster.lives(9)).toEqual(one(expected));
+});

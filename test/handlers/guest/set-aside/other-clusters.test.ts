@@ -1,0 +1,71 @@
+import { expect, test } from 'vitest';
+import { readRestoreRoutes } from '../../../../handlers/guest/set-aside/other-clusters.ts';
+import { fail } from '../../../../src/core/failure.ts';
+import { backup } from '../../../support/commands/fake-cluster-reader.ts';
+import { PBS } from './sample-routes.ts';
+
+const GUEST = { vmid: 101, type: 'lxc', name: 'wiki', node: 'virt1', unprivileged: true, volumes: [] };
+const SAVED = backup(101, 6, { storage: 'pbs', volid: 'pbs:backup/ct/101/night' });
+const THEIRS = { ...PBS, id: 'of-prod' };
+const SPARE = {
+  backupStorages: [THEIRS],
+  nodes: [{ name: 'virt2', online: true }],
+  vmidFree: true,
+  permissions: new Map(),
+  contents: [{ volid: 'of-prod:backup/ct/101/night' }],
+  findDestroyedGuest: GUEST,
+};
+const PROD = { backupStorages: [PBS], storages: [{ id: 'pbs', active: true }], backupJobs: [], storedBackups: [SAVED] };
+
+const answering = (answers: object) =>
+  Object.fromEntries(
+    Object.entries(answers).map(([name, answer]) => [
+      name,
+      async () =>
+        answer === 'fails' ? fail('unavailable', { what: 'No answer', why: 'it is off', next: '' }) : answer,
+    ]),
+  );
+
+interface Site {
+  readonly spare?: object;
+  readonly prod?: object;
+  readonly guest?: object;
+  readonly twins?: string[];
+}
+
+function routesOn({ guest, prod, spare, twins = [] }: Site) {
+  const clusters = [{ name: 'prod' }, { name: 'spare', reader: answering({ ...SPARE, ...spare }) }];
+  const context = { clusters, reader: { name: 'prod' }, everything: answering({ ...PROD, ...prod }) };
+  return readRestoreRoutes({ ...GUEST, ...guest } as never, twins, context as never);
+}
+
+const ENCRYPTED = { backupStorages: [{ ...PBS, encrypted: true }] };
+
+// biome-ignore format: this is a table
+test.each<[string, Site, string | undefined]>([
+  ['reads the backup under another id', {}, undefined],
+  ['has another namespace', { spare: { backupStorages: [{ ...PBS, settings: { ...PBS.settings, namespace: 'x' } }] } }, 'lacks-storage'],
+  ['has the storage disabled', { spare: { backupStorages: [{ ...THEIRS, nodes: [] }] } }, 'lacks-storage'],
+  ['has no key', { prod: ENCRYPTED }, 'lacks-key'],
+  ['has another key', { prod: ENCRYPTED, spare: { ...ENCRYPTED, findDestroyedGuest: 'fails' } }, 'lacks-key'],
+  ['has another guest under the number', { spare: { vmidFree: false } }, 'number-taken'],
+  ['has a twin under it', { spare: { vmidFree: false, findDestroyedGuest: undefined }, twins: ['spare'] }, undefined],
+  ['would need root', { guest: { unprivileged: false } }, 'needs-root'],
+  ['lists no backup of another owner', { spare: { contents: [] } }, 'sees-no-backup'],
+  ['lists none because there is none yet', { spare: { contents: [] }, prod: { storedBackups: [] } }, undefined],
+  ['does not let the asker restore it', { spare: { findDestroyedGuest: undefined } }, 'not-allowed'],
+  ['does not answer', { spare: { nodes: 'fails' } }, 'silent'],
+])('the other cluster %s', async (_, site, expected) => {
+  expect((await routesOn(site)).map(({ obstacle }) => obstacle?.kind)).toEqual([expected]);
+});
+
+test.each([
+  ['a storage that no job writes to is passed over', [{ storage: 'own', vmids: [], exclude: [] }], ['own']],
+  ['without jobs each storage on a server counts', [], ['pbs', 'own']],
+])('%s', async (_, backupJobs, expected) => {
+  const backupStorages = [PBS, { ...PBS, id: 'own' }, { ...PBS, id: 'local', settings: {} }];
+  const storages = backupStorages.map(({ id }) => ({ id, active: true }));
+  expect((await routesOn({ prod: { backupStorages, storages, backupJobs } })).map(({ place }) => place.id)).toEqual(
+    expected,
+  );
+});
