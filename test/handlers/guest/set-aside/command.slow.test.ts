@@ -16,8 +16,13 @@ const TWELVE = [...CONTAINERS, 110, 111];
 const running = (world: SpareWorld, cluster: string, vmids: readonly number[]) =>
   vmids.filter((vmid) => world.guest(cluster, vmid)?.running);
 
+/** A power cut stays on record for a day. */
+const OF_POWER_CUT = ['node-crashed', 'guest-restarted'];
+
 const openAlerts = async ({ store }: SpareWorld) =>
-  (await store.incidents({ states: ['open'] })).map(({ cluster, kind }) => `${cluster} ${kind}`);
+  (await store.incidents({ states: ['open'] }))
+    .filter(({ kind }) => !OF_POWER_CUT.includes(kind))
+    .map(({ cluster, kind }) => `${cluster} ${kind}`);
 
 async function reboots(world: SpareWorld, cluster: string): Promise<void> {
   await world.dies(cluster, 1);
