@@ -70,7 +70,7 @@ export function resultOfSetAsides(plans: readonly AsidePlan[]): CardWithOffers {
   const forRoot = new Set(plans.filter(({ intent }) => intent.asideBy === 'root').map(({ intent }) => intent.node));
   if (forRoot.size > 0)
     lines.push(
-      `Next: type what stands below as root on ${[...forRoot].join(' or ')}. Until then, backup jobs go on saving the stopped copy.`,
+      `Next: type what stands below as root on ${[...forRoot].join(' or ')}. Until then, each job still backs up the stopped copy.`,
     );
   const goes = (way: OnwardWay['way']) => plans.some(({ intent }) => intent.onward?.way === way);
   if (goes('restore')) lines.push('Next: restore in the other cluster, with the button.');

@@ -19,7 +19,7 @@ import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatDayNear } from '../../../src/core/text/format.ts';
 import { networkMarksOf } from '../../../src/core/twins/history.ts';
 import { mayTwinRun } from '../../../src/core/twins/twin.ts';
-import { backupRun } from '../../backup/run.ts';
+import { planBackupRun } from '../../backup/run/plan.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
 import { disksNotBackedUp } from '../backups.ts';
@@ -125,8 +125,7 @@ async function rehearseSettingAside(
 
 /** The guest is stopped by then, so nothing suspends it. */
 async function planBackup({ vmid }: Guest, storage: string, context: Context) {
-  const wanted = { vmid: String(vmid), storage, mode: undefined, node: undefined, job: undefined };
-  const plan = await backupRun.plan(wanted, { ...context, previous: undefined });
+  const plan = await planBackupRun({ vmid: String(vmid), storage }, { ...context, previous: undefined });
   return { ...plan, risks: plan.risks?.filter(({ code }) => code !== 'suspends') };
 }
 

@@ -15,7 +15,11 @@ import {
 import { keeping, OLD_DISK, setAside } from '../../../support/commands/set-aside.ts';
 
 const GUEST = { node: 'ovh1', type: 'lxc', vmid: 103, name: 'robotoff' } as const;
-const PLAN = { intent: { node: 'ovh1', backup: 'b' }, steps: [restoreStep(GUEST, 'b', {}), startStep(GUEST)] };
+const PLAN = {
+  target: {},
+  intent: { node: 'ovh1', backup: 'b' },
+  steps: [restoreStep(GUEST, 'b', {}), startStep(GUEST)],
+};
 const ARCHIVED =
   'rootfs: tank:subvol-103-disk-0,size=8G\nmp0: /srv,mp=/srv\nnet0: name=eth0,hwaddr=BC:24:11:00:00:01\n';
 
@@ -56,4 +60,10 @@ test('a restore under a free number names the disks that have survived there', a
   const backups = async () => ({ found: [{ at: 1000, volid: 'b' }], unread: [] }) as never;
   const { risks } = await planWith(answering({ backups, disksOf: async () => [OLD_DISK] }));
   expect(risks).toMatchObject([{ code: 'newer-copy', says: expect.stringContaining(`${OLD_DISK} may be newer`) }]);
+});
+
+test('a reserved number is refused to another guest, whose backups have the same number', async () => {
+  await expect(planWith(recorded({ name: 'other' }))).rejects.toMatchObject({
+    why: expect.stringContaining('reserved'),
+  });
 });
