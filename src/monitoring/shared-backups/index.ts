@@ -49,7 +49,7 @@ function judgingReader(reader: ClusterReader, neighbours: BackupNeighbours): Clu
     if (backups.length === 0) return new Map();
     const [guests, foreign, knownTwins] = await Promise.all([
       readGuestsAndTemplates(reader),
-      neighbours.guestsOn(reader.name, storage),
+      neighbours.presentGuestsOn(reader.name, storage),
       neighbours.twinsOn(
         reader.name,
         storage,

@@ -6,6 +6,7 @@ import type { Clock } from '../../core/clock.ts';
 import type { ClusterConnection, ClusterReader, Guest } from '../../core/cluster/cluster.ts';
 import type { ClusterMemories, LastSeenGuest } from '../../core/cluster/last-seen.ts';
 import { unlessFailed } from '../../core/failure.ts';
+import { readRecentlySetAside } from '../../core/store/set-aside.ts';
 import type { Store } from '../../core/store/store.ts';
 import { readAcceptedTwins } from '../../core/twins/accepted.ts';
 import type { TwinOnStorage } from '../../core/twins/backup-maker.ts';
@@ -70,6 +71,26 @@ export class BackupNeighbours {
       }),
     );
     return { guests: lists.flatMap((list) => list ?? []), hasGap: hasGap || lists.includes(undefined) };
+  }
+
+  /**
+   * The same without the guests that were set aside. Monitoring misses those only two polls later, and a restore that is
+   * planned right after their shutdown would change by then.
+   */
+  async presentGuestsOn(cluster: string, storage: string): ReturnType<BackupNeighbours['guestsOn']> {
+    const { guests, hasGap } = await this.guestsOn(cluster, storage);
+    const { clock, store } = this.#parts;
+    const shelves = new Map<string, ReturnType<typeof store.keptRecords>>();
+    const entries = (shelf: string) => {
+      const read = shelves.get(shelf) ?? store.keptRecords(shelf);
+      shelves.set(shelf, read);
+      return read;
+    };
+    const present = [...Map.groupBy(guests, (guest) => guest.cluster ?? '')].map(async ([other, ofOther]) => {
+      const away = (await readRecentlySetAside({ entries }, other, clock.now())).filter(({ isAway }) => isAway);
+      return ofOther.filter(({ vmid }) => !away.some((record) => record.vmid === vmid));
+    });
+    return { guests: (await Promise.all(present)).flat(), hasGap };
   }
 
   get hasSeveralClusters(): boolean {
