@@ -30,11 +30,9 @@ async function reboots(world: SpareWorld, cluster: string): Promise<void> {
   await world.passes(6, 3);
 }
 
-async function presses(world: SpareWorld, label: string): Promise<string> {
+async function presses(world: SpareWorld, label: string): Promise<void> {
   const { request, text } = await world.carriesOut(await world.presses(label));
-  if (process.env['SHOW']) console.log(text);
   expect(request?.state, text).toBe('done');
-  return text;
 }
 
 test('twelve guests go to the spare and home on three approvals, and one for their stale twins', async () => {
@@ -45,7 +43,7 @@ test('twelve guests go to the spare and home on three approvals, and one for the
   ];
   const world = await openSpareWorld({ sites: { prod: { ...HOST, guests } } });
   await world.dies('prod');
-  await world.carriesOut(`restore ${TWELVE} overwrite:yes start:yes cluster:spare`);
+  await world.carriesOut('recover virt1 cluster:spare seen:"its power supply is dead"');
   expect(running(world, 'spare', TWELVE)).toEqual(TWELVE);
 
   await world.boots('prod', 3);
@@ -75,7 +73,6 @@ test('a planned switch begins at migrate, and its guest keeps its number and rai
   expect((await world.types('shutdown 101 backup:yes')).text).toContain('add aside:yes');
   expect((await world.types('migrate wiki spare')).text).toContain('backup:yes aside:yes');
   const plan = await world.presses('Back up and set aside');
-  if (process.env['SHOW']) console.log(plan.text);
   expect(plan.request?.plan.guests?.[0]?.actions.map(({ action }) => action)).toEqual(
     expect.arrayContaining(['ct.shutdown', 'ct.restore']),
   );
@@ -98,7 +95,6 @@ test('a spare with a namespace of its own gets root’s line, and without the no
   const config = world.prod.nodeProgram('virt1').config!;
   config.verbs = config.verbs.filter((verb) => verb !== 'guest.adopt');
   const { text } = await world.carriesOut('shutdown 100,101 backup:yes aside:yes');
-  if (process.env['SHOW']) console.log(text);
   expect(text).toContain('for g in virt1/lxc/101; do');
   expect(running(world, 'prod', [100, 101])).toEqual([]);
   expect(Number(world.guest('prod', 101)?.config.onboot)).toBe(0);
