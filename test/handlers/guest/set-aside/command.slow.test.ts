@@ -7,6 +7,7 @@ import {
   SPARE_HOST,
   type SpareWorld,
   siteGuest,
+  THREE_NODES,
 } from '../../../support/fakes/spare-world.ts';
 import { IS_FULL_RUN } from '../../../support/setup/extent.ts';
 
@@ -115,6 +116,20 @@ test('a host whose configs root has set aside is not told to restore the guests 
 
   expect([...messages, ...replies].map(({ text }) => text).join()).not.toMatch(/NOT back|new installation|All back/);
   expect(await openAlerts(world)).toEqual([]);
+});
+
+test('a guest under HA is disabled there before it leaves, and its number is free once its disk is deleted', async () => {
+  const world = await openSpareWorld({ sites: { prod: { ...THREE_NODES, ha: [{ sid: 'ct:101' }] } } });
+
+  const { request, text } = await world.carriesOut('shutdown 101 backup:yes aside:yes');
+  expect(request?.state, text).toBe('done');
+  await world.passes(6, 2);
+  expect([world.guest('prod', 101), await openAlerts(world)]).toEqual([undefined, []]);
+
+  const removal = await world.carriesOut('disk remove 101 volume:subvol-101-disk-0 cluster:prod');
+  expect(removal.request?.state, removal.text).toBe('done');
+  await world.passes(6, 3);
+  expect((await world.types('ct create hostname:other vmid:101 cluster:prod')).text).not.toContain('set aside');
 });
 
 /** The bot dies right before it would write a row of the journal, once for each such row that `isChosen`. */

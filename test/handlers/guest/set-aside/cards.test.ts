@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+import { resultOfSetAsides } from '../../../../handlers/guest/set-aside/cards.ts';
+import type { OnwardWay } from '../../../../handlers/guest/set-aside/intent.ts';
+
+const done = (vmid: number, way: OnwardWay['way'], more = {}) => ({
+  cluster: 'prod',
+  target: { id: String(vmid), name: `g${vmid}` },
+  intent: { asideBy: 'bot', type: 'lxc', node: 'virt1', wasRunning: true, onward: { cluster: 'spare', way }, ...more },
+});
+
+// biome-ignore format: this is a table
+test.each<[string, object[], string[]]>([
+  ['restores in start order', [done(100, 'restore'), done(101, 'restore', { startOrder: 1 })], ['restore 101,100 yes yes spare']],
+  ['starts no guest that was stopped', [done(100, 'restore'), done(101, 'restore', { wasRunning: false })], ['restore 100 yes yes spare', 'restore 101 yes no spare']],
+  ['overwrites one guest at a time', [done(100, 'overwrite'), done(101, 'overwrite')], ['restore 100 yes yes spare', 'restore 101 yes yes spare']],
+  ['fetches the current twins with a backup', [done(100, 'fetch'), done(101, 'fetch')], ['shutdown 100,101 yes yes spare']],
+])('the result %s, and names the other cluster only in its buttons', (_, plans, expected) => {
+  const { lines, offers = [] } = resultOfSetAsides(plans as never);
+  expect(offers.map(({ command, options }) => [command, ...Object.values(options)].join(' '))).toEqual(expected);
+  expect(JSON.stringify([lines, offers.map(({ label }) => label)])).not.toContain('spare');
+});

@@ -1,0 +1,49 @@
+import { expect, test } from 'vitest';
+import { planSetAside } from '../../../../handlers/guest/set-aside/plan.ts';
+import type { Twin } from '../../../../src/core/twins/twin.ts';
+import {
+  answering,
+  contextOf,
+  failure,
+  type Given,
+  guest,
+  inContext,
+  scenarioWith,
+  ssh,
+} from '../../../support/commands/scenario.ts';
+
+const twin = (stale: Twin['stale']) =>
+  answering({
+    twinsOf: async () => [
+      { cluster: 'spare', node: 'virt2', state: 'runs', stale, isConnected: true, isAccepted: false },
+    ],
+  });
+const lostGuest = async () => ({ config: {}, digest: 'a'.repeat(40) }) as never;
+const open = ssh({ lostGuest, dryRun: async () => ({}) as never });
+const closed = ssh({ lostGuest, dryRun: async () => failure('forbidden') });
+
+async function planned(...given: Given[]) {
+  const context = contextOf(scenarioWith(guest(103, { onboot: true }), ...given));
+  return planSetAside(await context.reader.findGuest('103'), {}, context as never);
+}
+
+// biome-ignore format: this is a table
+test.each<[string, string, string[], ...Given[]]>([
+  ['a stale twin is set aside without a danger', 'aside', [], twin('here'), open],
+  ['a twin that may be the newer one gets a danger', 'aside', ['newer-copy'], twin(undefined), open],
+  ['a guest that is closed to the node program no longer starts at boot', 'start-at-boot', [], twin('here'), closed],
+  ['nor does one without the node program', 'start-at-boot', [], twin('here')],
+])('%s', async (_, lastStep, dangers, ...given) => {
+  const { also = [], risks = [], steps } = await planned(...given);
+  expect([steps.at(-1)?.name, risks.map(({ code }) => code)]).toEqual([lastStep, dangers]);
+  expect(also.map(({ action }) => action)).toEqual(lastStep === 'aside' ? [] : ['ct.restore']);
+});
+
+// biome-ignore format: this is a table
+test.each<[string, string, ...Given[]]>([
+  ['on a site with one cluster', 'no copy in another cluster', open],
+  ['if the bot runs in it', 'Bascule seems to run', twin('here'), open, inContext(({ bot }) => ({ bot: { ...bot, host: 'robotoff' } }))],
+  ['if only root’s line is left to do', 'does not start at boot', twin('here'), guest(103, { status: 'stopped', onboot: false })],
+])('a guest is refused %s', async (_, why, ...given) => {
+  await expect(planned(...given)).rejects.toMatchObject({ why: expect.stringContaining(why) });
+});
