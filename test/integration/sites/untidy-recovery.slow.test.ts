@@ -193,7 +193,7 @@ test('a node fails, and a second one after it has returned', LONG, async () => {
   expect(count(outcome)).toEqual({ approval: 6, root: 5, none: 4 });
   await bringNodeBack(world, 'pve2', outcome);
   await world.oscar.reads('Left to do', `vm-${VMIDS.privileged}-disk-0`);
-  await world.oscar.reads('107 shop, recovered on pve3');
+  await world.oscar.reads('107 shop was down', 'critical · resolved');
   expect(world.oscar.sees().join('\n')).not.toMatch(
     /No longer seen: pve2|NOT started again|Failover from pve[13]|shop from pve[13]/,
   );
