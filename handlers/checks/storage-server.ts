@@ -20,6 +20,8 @@ export const storageServerCheck = defineCheck({
     const { everything } = context;
     const interrupted = interruptedBy(changes, context);
     const guests = interrupted.guests.flatMap(({ vmid }) => context.configured(vmid) ?? []);
+    // A copy that the plan itself makes serves nothing, and a first search for the servers reads every guest.
+    if (guests.length + interrupted.nodes.length === 0) return {};
     const known = answerOf(
       await attempt(() =>
         Promise.all([everything.diskServers(), everything.backupStorages(), readStorageServers(everything)]),
