@@ -17,3 +17,7 @@ export function cloneDescription(original: GuestDetail, asker: string): string {
 
 export const withAddressWarning = (description: string): string =>
   `${description}\nDo not start it yet: it still has the addresses of its original.`;
+
+/** Where the original's notes will follow the marker, only a line before it tells an unfinished copy from a finished one. */
+export const withAddressWarningBeforeMarker = (description: string): string =>
+  `${withAddressWarning(description.slice(0, -`\n${RUN_MARKER}`.length))}\n${RUN_MARKER}`;

@@ -17,7 +17,8 @@ import { guestPrivileges } from '../privileges.ts';
 
 declare module '../../plans/probe.ts' {
   interface Probes {
-    'guest-config': GuestLocation & { readonly key: string; readonly value: string };
+    /** With `isPrefix`, the writer adds text after `value` that no plan may hold. */
+    'guest-config': GuestLocation & { readonly key: string; readonly value: string; readonly isPrefix?: true };
   }
 }
 
@@ -80,11 +81,17 @@ export const renameByHand =
   };
 
 /** A clone, or a container restored with `unique`, has the old addresses. Its notes show that this step is done. */
-export function copyCardsStep(copy: GuestRef, cards: ApiCall['params'], description: string): PlannedStep<ApiCall> {
+export function copyCardsStep(
+  copy: GuestRef,
+  cards: ApiCall['params'],
+  description: string,
+  notesFrom?: ApiCall['notesFrom'],
+): PlannedStep<ApiCall> {
+  const { call, probe } = setConfigKey(copy, 'description', description, { ...cards, description });
   return {
     name: 'network',
     says: `Giving ${guestLabel(copy)} its own network settings`,
-    ...setConfigKey(copy, 'description', description, { ...cards, description }),
+    ...(notesFrom ? { call: { ...call, notesFrom }, probe: { ...probe, isPrefix: true } } : { call, probe }),
     repeat: 'refused',
     goesWith: 'restore',
     own: true,
@@ -153,7 +160,7 @@ export const CONFIGURE_GUEST = {
     if (!found) return answerWithoutGuest(cluster, wanted, 'absent');
     // Proxmox leaves out keys that are not set; every one we switch is off by default.
     const value = found.seen[wanted.key] ?? (wanted.value === '0' ? '0' : '');
-    const isSet = isSameSetting(wanted.key, value, wanted.value);
+    const isSet = wanted.isPrefix ? value.startsWith(wanted.value) : isSameSetting(wanted.key, value, wanted.value);
     let shown = value || '(not set)';
     // Notes are long, and not for a log.
     if (wanted.key === 'description') shown = isSet ? 'the notes as wanted' : 'the notes of before';
