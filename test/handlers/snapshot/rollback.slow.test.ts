@@ -144,10 +144,15 @@ describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
     );
 
     world.guest(120)!.config['memory'] = 4096;
+    await world.vera.says('snapshot rollback 120 before');
+    await world.vera.seesRefusal();
     await world.oscar.says('snapshot rollback 120 before');
-    await world.oscar.seesRefusal();
+    await world.oscar.seesRequest('alice can approve until', 'oscar must also confirm by typing 120');
+    await world.oscar.clicks('Cancel request', 'roll CT 120');
+    await world.becomes('withdrawn');
     await world.alice.says('snapshot rollback 120 before');
     await world.alice.seesRequest(
+      'Requested by alice',
       'roll CT 120 staging on ovh4 back',
       'will be lost. This cannot be undone.',
       'stopped by force first',

@@ -12,7 +12,7 @@ test('where the node does it, the copy loses hook script and devices, and may be
   await world.nina.clicks('Approve', 'CT 110 metabase');
   const card = await world.oscar.reads('unchanged: 100 metabase-backup-', 'runs');
   expect(card).toContain('Left out, since it belongs to the node: its hook script, dev0');
-  expect(simulator.effects.all.map(({ kind }) => kind)).toEqual(['restore', 'ct.detach', 'start']);
+  expect(simulator.effects.all.map(({ kind }) => kind)).toEqual(['restore', 'config', 'ct.detach', 'start']);
   expect(world.guest(100)!.config).not.toHaveProperty('hookscript');
   expect(world.guest(110)!.config).toHaveProperty('hookscript');
 });

@@ -9,10 +9,10 @@ import { agree, overwrite } from './overwrite-world.ts';
 
 async function withBackup(vmid: number, options: WorldOptions = {}, storage = 'backups'): Promise<World> {
   const world = await openTestWorld(options);
-  world.simulator.backups.add(vmid, { storage });
   // The safety backup of an encrypted guest would go to no other storage.
   const kept = world.simulator.world.state.storages.get(storage)!;
   kept.place &&= { ...kept.place, 'encryption-key': '' };
+  world.simulator.backups.add(vmid, { storage });
   return world;
 }
 
