@@ -8,10 +8,16 @@ import type { DemoTrouble } from '../../adapters/simulator/troubles.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
 
 /** Starts the Backup Server behind the storage `pbs`. Its daily jobs run by their schedules. */
-export async function startDemoBackupServer({ world }: Simulator) {
+export async function startDemoBackupServer({ world }: Simulator, spare?: Simulator) {
   const server = new SimulatedBackupServer({ clock: world.clock, tokenLines: PBS_TOKEN_LINES });
   await server.listen();
   server.serve(world);
+  if (spare) server.serve(spare.world);
+  // At the address of this machine, the bot would take the host itself for the server of its backups.
+  for (const one of spare ? [world, spare.world] : []) {
+    const storage = one.state.storages.get('pbs');
+    if (storage) storage.place = { ...storage.place, server: '10.1.0.5' };
+  }
   const datastore = server.datastore();
   datastore.gcSchedule = 'daily';
   server.jobs.add({ kind: 'verify', id: 'verify-new', schedule: 'daily' });

@@ -56,6 +56,37 @@ export const untidyTour: DemoTour = ({ world }, audit) => [
   },
 ];
 
+export const spareTour: DemoTour = ({ world }, audit) => [
+  {
+    part: 'The host dies',
+    title: 'See whether the guests would come back',
+    about: 'The recovery plan names the spare, which reads the same Backup Server.',
+    person: 'alice',
+    send: 'recovery plan cluster:demo',
+    happened: () => audit.has('read', 'recovery plan'),
+  },
+  {
+    title: 'Turn off virt1',
+    about: 'The alert comes after two minutes without an answer.',
+    flip: { id: 'virt1', on: false },
+    happened: () => !world.node('virt1').powered,
+  },
+  {
+    title: 'Press Recover on spare',
+    about: 'Say how you know that virt1 is off.',
+    person: 'alice',
+    press: 'Recover on spare',
+    happened: () => audit.has('request', 'ct recover'),
+  },
+  approvalStep(audit, 'ct recover', 'Approve the recovery as Oscar', 'The guests are restored on virt2, and started.'),
+  {
+    title: 'Turn virt1 on again',
+    about: 'It boots its guests, which now run twice. The buttons of that alert lead home.',
+    flip: { id: 'virt1', on: true },
+    happened: () => world.node('virt1').powered,
+  },
+];
+
 const monthlyUpdateSteps = (audit: Audit, nodes: string, fact: Fact, about: string): readonly GuideStep[] => [
   {
     part: 'The monthly update',

@@ -1,7 +1,9 @@
 import { join } from 'node:path';
 import { addPbsBackups, storeConfigsInBackups } from '../../adapters/simulator/cluster/demo-past.ts';
 import { DEMO_SCRIPTS, simulateDemoScripts } from '../../adapters/simulator/demo-scripts.ts';
+import { installationWorld, siteGuest } from '../../adapters/simulator/fleet/spare.ts';
 import {
+  DEFAULT_PVE,
   DEMO_VM_SETTINGS,
   SITE_WORLDS,
   type Simulator,
@@ -13,7 +15,7 @@ import { newSshKey } from '../../adapters/simulator/ssh-server.ts';
 import { demoTroubles, oneHostTroubles, twoNodesTroubles, untidyTroubles } from '../../adapters/simulator/troubles.ts';
 import { GIB } from '../core/basics/byte-units.ts';
 import { GUEST_RULES, NODE_RULES } from '../core/site/house-rules.ts';
-import { type DemoTour, fourNodesTour, oneHostTour, twoNodesTour, untidyTour } from './demo-guide.ts';
+import { type DemoTour, fourNodesTour, oneHostTour, spareTour, twoNodesTour, untidyTour } from './demo-guide.ts';
 
 /**
  * The demo has up to five people, with ids of the web chat. Nina and Dana have keys on GitHub too, but their accounts
@@ -36,6 +38,8 @@ export interface DemoSite {
   readonly tour: DemoTour;
   /** The bot is also connected to the Backup Server behind the storage `pbs`. */
   readonly hasBackupServer?: true;
+  /** A second installation, which uses the same Backup Server. */
+  spare?(pve?: SimulatorOptions['pve']): WorldSpec;
   /** What the site adds to the config, and to its cluster there. */
   readonly settings?: object;
   readonly cluster: { readonly house: object; readonly [setting: string]: unknown };
@@ -158,5 +162,31 @@ const untidy: DemoSite = {
   prepare: (simulator) => simulator.allowVms('200-299'),
 };
 
+const HOST_GUESTS = [
+  siteGuest(100, 'dns', { config: { startup: 'order=1' } }),
+  siteGuest(101, 'wiki'),
+  siteGuest(102, 'office', { kind: 'qemu' }),
+];
+
+const hostAndSpare: DemoSite = {
+  about: 'A host and its spare',
+  people: DEMO_PEOPLE.slice(0, 2),
+  troubles: [],
+  shellOn: 'virt1',
+  tour: spareTour,
+  hasBackupServer: true,
+  // The one channel serves both clusters.
+  cluster: { house: {}, channels: [] },
+  simulate: (pve = DEFAULT_PVE) => ({ world: installationWorld({ nodes: ['virt1'], guests: HOST_GUESTS }, pve) }),
+  spare: (pve = DEFAULT_PVE) => installationWorld({ nodes: ['virt2'], firstAddress: 15, job: false }, pve),
+  prepare: (simulator) => simulator.allowVms('100-199'),
+};
+
 /** `bascule demo --site NAME` shows one of these. */
-export const DEMO_SITES = { 'one-host': oneHost, 'two-nodes': twoNodes, 'four-nodes': fourNodes, untidy } as const;
+export const DEMO_SITES = {
+  'one-host': oneHost,
+  'two-nodes': twoNodes,
+  'four-nodes': fourNodes,
+  untidy,
+  spare: hostAndSpare,
+} as const;

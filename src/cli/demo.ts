@@ -82,7 +82,8 @@ interface OtherChats {
 export async function startDemo(options: DemoOptions = {}) {
   const { log = makeLog('warn'), site = DEFAULT_SITE } = options;
   const simulator = await startDemoCluster(options);
-  const backupServer = site.hasBackupServer && (await startDemoBackupServer(simulator));
+  const spare = await startDemoSpare(options);
+  const backupServer = site.hasBackupServer && (await startDemoBackupServer(simulator, spare));
   const store = await openStore({ file: ':memory:' });
   const web = createWeb({
     host: '127.0.0.1',
@@ -96,9 +97,13 @@ export async function startDemo(options: DemoOptions = {}) {
   });
   const shells = await openShells(simulator);
   const hookSecret = randomBytes(16).toString('hex');
-  const config = demoConfig(simulator, hookSecret, options.otherChats, site, backupServer?.settings);
+  const config = demoConfig(simulator, hookSecret, options.otherChats, site, backupServer?.settings, spare);
   simulator.allowOnNodes(wantedAllowances(config, 'demo'));
   site.prepare(simulator);
+  if (spare) {
+    spare.allowOnNodes(wantedAllowances(config, 'spare'));
+    site.prepare(spare);
+  }
   backupServer?.runDueJobs();
   simulator.backups.addRunOfEachJob(lastNightOf(simulator.world) - MINUTE);
   await saveBackupNights(store, 'demo', pastBackupNights(simulator.world, zone));
@@ -129,9 +134,15 @@ export async function startDemo(options: DemoOptions = {}) {
       await bot.stop();
       await shells.close();
       await backupServer?.close();
+      await spare?.close();
       await simulator.close();
     },
   };
+}
+
+async function startDemoSpare({ site, ...options }: DemoOptions): Promise<Simulator | undefined> {
+  const world = site?.spare?.(options.pve);
+  return site && world && startDemoCluster({ ...options, site: { ...site, simulate: () => ({ world }) } });
 }
 
 export async function startDemoCluster(options: DemoOptions): Promise<Simulator> {
@@ -159,12 +170,16 @@ export function demoConfig(
   others?: OtherChats,
   site = DEFAULT_SITE,
   backupServer?: object,
+  spare?: Simulator,
 ): Config {
   const house = { vm: { images: DEMO_VM_SETTINGS.images }, ssh: { longest: 'never' }, ...site.cluster.house };
   return configSchema.parse({
     ...others?.settings,
     hooks: { port: 0 },
-    clusters: { demo: { ...demoClusterSettings(simulator, hookSecret), ...site.cluster, house, ...others?.cluster } },
+    clusters: {
+      demo: { ...demoClusterSettings(simulator, hookSecret), ...site.cluster, house, ...others?.cluster },
+      ...(spare && { spare: { ...demoClusterSettings(spare, hookSecret), ...site.cluster, house } }),
+    },
     pbs: backupServer && { vault: { cluster: 'demo', ...backupServer } },
     ...site.settings,
     github: { apiUrl: simulator.github.apiUrl },

@@ -4,6 +4,7 @@ import type { GuideView } from '../../../adapters/web/index.ts';
 import { startDemo } from '../../../src/cli/demo.ts';
 import { DEMO_SITES } from '../../../src/cli/demo-sites.ts';
 import { BACKUP_FAILED, MONITORING_STARTED, QUORUM_OK, RUN_IT } from '../../../src/core/text/common-words.ts';
+import { remoteStoragesOf } from '../../../src/monitoring/systems/backups/index.ts';
 import { listen, openSession, post } from '../../contract/web-client.ts';
 import { IS_FULL_RUN } from '../../support/setup/extent.ts';
 
@@ -67,9 +68,19 @@ const TWO_NODES: Outcomes = [
   ['Approve the return as Oscar', 'pve2 is back to normal'],
 ];
 
-const OUTCOMES = { 'four-nodes': FOUR_NODES, 'one-host': ONE_HOST, 'two-nodes': TWO_NODES };
+const SPARE: Outcomes = [
+  ['See whether the guests would come back', 'come back there with one approval.'],
+  ['Turn off virt1', 'NO ANSWER from cluster demo'],
+  ['Press Recover on spare'],
+  ['Approve the recovery as Oscar', 'CT 101 wiki runs on virt2'],
+  ['Turn virt1 on again', 'Runs TWICE'],
+];
+
+const OUTCOMES = { spare: SPARE, 'four-nodes': FOUR_NODES, 'one-host': ONE_HOST, 'two-nodes': TWO_NODES };
 /** The demo runs in real time, and a reboot in it takes long. */
-const SITES: (keyof typeof OUTCOMES)[] = IS_FULL_RUN ? ['four-nodes', 'one-host', 'two-nodes'] : ['four-nodes'];
+const SITES: (keyof typeof OUTCOMES)[] = IS_FULL_RUN
+  ? ['four-nodes', 'one-host', 'two-nodes', 'spare']
+  : ['four-nodes'];
 
 test.concurrent.for(SITES)(
   'each step of the guide to %s works and is ticked off when it has happened, and the status is green in the end',
@@ -115,6 +126,10 @@ test.concurrent.for(SITES)(
           const seen = demo.bot.poller.memory('demo')?.world.guests[vmid];
           return running && (seen?.node !== node || seen.status !== 'running');
         });
+      // Monitoring reads the storages some seconds after its first card.
+      const storagesOf = (cluster: string) => remoteStoragesOf(demo.bot.poller.memory(cluster)?.parts);
+      if (site === 'spare')
+        await expect.poll(() => storagesOf('demo') && storagesOf('spare'), { timeout: 60_000 }).toBeDefined();
       let person = 'alice';
       const shown = async () => JSON.stringify((await cards(person)).map(({ card }) => card));
       for (const [index, step] of steps.entries()) {
@@ -136,13 +151,15 @@ test.concurrent.for(SITES)(
           await press(
             person,
             step.press,
-            step.press.startsWith('Start guests') ? { seen: 'I pulled its plug' } : undefined,
+            /^(Start guests|Recover on)/.test(step.press) ? { seen: 'I pulled its plug' } : undefined,
           );
         if (step.title.endsWith(RUN_IT)) await press(person, RUN_IT);
         if (step.about.endsWith('and type pve.')) await press(person, RUN_IT, { typed: 'pve' });
-        await expect.poll(shown, { timeout: 120_000, message: step.title }).toContain(OUTCOMES[site][index]![1] ?? '');
+        await expect.poll(shown, { timeout: 180_000, message: step.title }).toContain(OUTCOMES[site][index]![1] ?? '');
         await expect.poll(done, { timeout: 120_000, message: step.title }).toBe(index + 1);
       }
+      // That tour ends with an alert, whose buttons lead home.
+      if (site === 'spare') return;
       const lastStatus = async () => {
         await deliver('/api/say', { person: 'alice', channel: 'ops', input: { text: 'status' } });
         const card = (await cards('alice')).findLast(({ card }) => / up\b.*: cluster demo$/.test(card!.title))?.card;
