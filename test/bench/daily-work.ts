@@ -95,6 +95,7 @@ async function measure(count: number, lines: readonly string[], countsTrips: boo
   const config = configSchema.parse({
     clusters: { firm: { urls: simulator.urls, token: simulator.token(TOKEN), fingerprints: [simulator.fingerprint] } },
     people: { alice: { slack: ALICE.slack, roles: ['admin'] }, oscar: { slack: 'U000OSCAR', roles: ['operator'] } },
+    automations: { 'settings-history': { enabled: false } },
     limits: UNLIMITED,
     store: { file: ':memory:' },
   });

@@ -1,6 +1,7 @@
 import { Agent, buildConnector, request } from 'undici';
 import { connectProxmox } from '../../adapters/proxmox/index.ts';
 import { openStore } from '../../adapters/store/index.ts';
+import { schedules } from '../../handlers/index.ts';
 import { assembleBot } from '../../src/app.ts';
 import { connectSsh } from '../../src/cli/connect-ssh.ts';
 import { type Config, configSchema } from '../../src/config/schema.ts';
@@ -52,7 +53,8 @@ export async function inProcessWith(config: Config, file: string, polls?: 'by ha
     ),
     ssh: connectSsh(config, nodesClock, makeLog('warn'), systemClock),
     polls,
-    ...(polls ? { schedules: [] } : {}),
+    // By hand, only the schedules that the config names exist.
+    ...(polls ? { schedules: schedules.filter(({ name }) => name in config.automations) } : {}),
     clock: systemClock,
     log: makeLog('warn'),
     onBroken: (error) => {
