@@ -36,6 +36,6 @@
 - part: idle-calls
   releases: 0.15.0
   id: '*: API GET /nodes/{node}/*/{vmid}/pending'
-  what: ['asks much more*', 'new kind of call*']
+  what: 'new kind of call*'
   reason: Proxmox keeps no earlier values, so a history needs readings. Each reads one file, and the schedule can be switched off.
   changelog: The new schedule `settings-history`
