@@ -81,7 +81,7 @@ export class ChatUsers {
       const old = new Set(this.#sees(who).map(({ message }) => message.ts));
       await click();
       const isRefused = () => this.#sees(who).some(({ message }) => !old.has(message.ts) && isPrivate(message));
-      const vote = new RegExp(`${who} (approved|confirmed)|(approved|confirmed) by .*${who}`);
+      const vote = new RegExp(`${who} (approved|confirmed)|approved by .*${who}|asked by ${who} · confirmed`);
       // The news of an approval for a set time names nobody, and may stand below the card by now.
       const isCounted = () => this.#messagesAbout(id, who).some(({ text }) => vote.test(text));
       await slack.waitFor(() => isCounted() || isRefused(), `what ${label} does to ${id}`);
