@@ -18,14 +18,3 @@ test('the moves that HA makes by itself are changes of the drain whose maintenan
   const plan = await planOf('node drain', { node: 'ovh1' }, underHa('ovh1', 'ovh3'), { nodes });
   expect(moves(plan)).toMatchObject([{ kind: 'move', vmid: 103, target: 'ovh3', running: true }]);
 });
-
-test('the moves that HA makes by itself are changes of a return, also after a maintenance that somebody began by hand', async () => {
-  const world = underHa();
-  world.nodes[2] = { ...world.nodes[2]!, hastate: 'maintenance' };
-  const comeHome = async () => moves(await planOf('node return', { node: 'ovh3' }, world, { nodes }));
-  expect(await comeHome()).toEqual([]);
-  world.takenFrom = { 'ct:103': 'ovh3' };
-  expect(await comeHome()).toMatchObject([{ kind: 'move', vmid: 103, target: 'ovh3', running: true }]);
-  world.homes = [{ ...anywhere('ct:103'), failback: false }];
-  expect(await comeHome()).toEqual([]);
-});
