@@ -100,6 +100,20 @@ test.each([
   expect(await site.runAt(28)).toEqual(['28: delete 110', '28: Settled']);
 });
 
+const taskOfType = (type: string) => ({ tasks: [{ type, upid: 'UPID:', node: 'ovh1', start: NOW / 1000 }] });
+
+test.each([
+  ['waits after the rollback of a container', taskOfType('vzrollback'), []],
+  ['waits after the rollback of a VM', taskOfType('qmrollback'), []],
+  ['does not wait after another task', taskOfType('vzstart'), ['2: delete 110,117']],
+  ['waits while the tasks cannot be read', { broken: { tasks: 'timeout' } }, []],
+  ['waits on a node where a backup runs', { runningBackups: { ovh1: [{ upid: 'UPID:' }] } }, ['2: delete 117']],
+])('a deletion %s', async (_name, inCluster, expected) => {
+  const site = siteWithEnds(2);
+  Object.assign(site.world, inCluster);
+  expect(await site.runAt(2)).toEqual(expected);
+});
+
 test('a guest that is refused, or whose node is off, holds up no other and is not forgotten', async () => {
   const refusing = Object.assign(siteWithEnds(2), { refused: ['110'] });
   expect(await refusing.runAt(2)).toEqual(['2: delete 117']);
