@@ -17,9 +17,20 @@ const typeOf = ({ volid }: Backup): GuestType => guestTypeOfBackup(volid);
 /** A number means the guest that this cluster had, and that of another cluster only where there was none. */
 const otherClustersLast = ({ owner }: Backup): number => Number(owner === 'another-cluster');
 
+/** Each opened backup occupies a worker of its node, and most names that no notes have are misspelt. */
+const MAX_OPENED_UNNAMED = 10;
+
+/** The guest that was backed up last comes first. */
+function newestOfEachGuest(backups: readonly BackupOnNode[]): readonly BackupOnNode[] {
+  const dated = backups.filter(({ at }) => at > 0);
+  dated.sort((a, b) => otherClustersLast(a) - otherClustersLast(b) || b.at - a.at);
+  return [...Map.groupBy(dated, ({ vmid }) => vmid).values()].flatMap((own) => own.slice(0, 1));
+}
+
 /**
  * Finds destroyed guests: all, or by number or name. A name is searched in the notes of backups, and confirmed in the
- * backup. The storages that lack the key of some backup are added to `withoutKey`.
+ * backup. Notes need not have it, so the guests that were backed up last are tried next.
+ * The storages that lack the key of some backup are added to `withoutKey`.
  */
 export async function findDestroyedGuests(
   reader: ClusterReader,
@@ -31,22 +42,22 @@ export async function findDestroyedGuests(
   const typed = wanted?.trim().toLowerCase();
   const unreadable = new Set<string>();
   const existing = new Set((await reader.guests()).map(({ vmid }) => vmid));
-  const fits = (backup: Backup) =>
-    !existing.has(backup.vmid) &&
-    (type === undefined || typeOf(backup) === type) &&
-    (typed === undefined ||
-      String(backup.vmid) === typed ||
-      (typed !== '' && backup.notes?.toLowerCase().includes(typed)));
-  const newest = new Map<number, BackupOnNode>();
   const all = await listBackups(reader, nodes, unreadable);
-  const fitting = all.filter(fits);
-  for (const backup of fitting.sort((a, b) => otherClustersLast(a) - otherClustersLast(b) || b.at - a.at)) {
-    if (backup.at > 0 && !newest.has(backup.vmid)) newest.set(backup.vmid, backup);
-  }
+  const left = all.filter((one) => !existing.has(one.vmid) && (type === undefined || typeOf(one) === type));
+  const isNamed = ({ vmid, notes }: Backup) =>
+    typed === undefined || String(vmid) === typed || (typed !== '' && notes?.toLowerCase().includes(typed));
   const found: Guest[] = [];
-  for (const backup of newest.values()) {
-    const guest = await readGuestFromBackup(reader, backup, withoutKey);
-    if (guest && [undefined, String(guest.vmid), guest.name.toLowerCase()].includes(typed)) found.push(guest);
+  const lookInto = async (backups: readonly BackupOnNode[]) => {
+    for (const backup of backups) {
+      const guest = await readGuestFromBackup(reader, backup, withoutKey);
+      if (guest && [undefined, String(guest.vmid), guest.name.toLowerCase()].includes(typed)) found.push(guest);
+    }
+  };
+  const named = newestOfEachGuest(left.filter(isNamed));
+  await lookInto(named);
+  if (found.length === 0 && typed && !/^\d+$/.test(typed)) {
+    const unopened = newestOfEachGuest(left).filter((one) => one.owner !== 'another-cluster' && !named.includes(one));
+    await lookInto(unopened.slice(0, MAX_OPENED_UNNAMED));
   }
   if (typed === undefined) return found.sort((a, b) => a.vmid - b.vmid);
   if (found.length > 0) return found;
