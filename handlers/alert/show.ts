@@ -6,6 +6,7 @@ import { defineCommand } from '../../src/core/commands/command.ts';
 import { cardTextAsString, partsWithRoot } from '../../src/core/text/card-text.ts';
 import { formatIsoDateTime, linesAtMost } from '../../src/core/text/format.ts';
 import { alertIdOption } from '../options/index.ts';
+import { foldRoutineReplication } from './routine-replication.ts';
 
 const MAX_NEWS = 30;
 
@@ -22,7 +23,8 @@ export const alertShow = defineCommand({
     const found = await alerts.get(id);
     const card = await alerts.card(found);
     const { held, news, reminders, kind, key } = found;
-    const posted = linesAtMost(news.map((item) => newsLine(item, root, zone)).reverse(), MAX_NEWS).reverse();
+    const lines = foldRoutineReplication(news).map((item) => newsLine(item, root, zone));
+    const posted = linesAtMost(lines.reverse(), MAX_NEWS).reverse();
     const facts = [...(card.facts ?? []), { label: 'Kind', value: `${kind}, ${key}` }];
     if (held !== undefined) facts.push({ label: 'Not posted', value: held });
     if (reminders > 0) facts.push({ label: 'Reminders', value: String(reminders) });

@@ -6,7 +6,7 @@ import { hasTrait, isKind } from '../../core/alerts/news-kinds.ts';
 import type { Card } from '../../core/chat/card.ts';
 import { canonicalJson } from '../../core/plans/plan.ts';
 import { cardTextAsString } from '../../core/text/card-text.ts';
-import { isReversalOfDisabledJob, splitOffRecovery, subjectInOutage } from '../failover/thread.ts';
+import { isReversalInOutage, splitOffRecovery, subjectInOutage } from '../failover/thread.ts';
 import { newsHeadline } from '../grouping/ending.ts';
 import { isNetworkFault } from '../grouping/system-groups.ts';
 import { groupOfKind } from '../kinds.ts';
@@ -35,7 +35,7 @@ export function newsForThread(incident: Incident, news: readonly News[]): readon
     .filter(
       (item) =>
         !isFirst(item) &&
-        !isReversalOfDisabledJob(item) &&
+        !isReversalInOutage(item) &&
         !isAboutToRun(item) &&
         !isStillUnreachable(item) &&
         !isSaidAgain(incident, item) &&

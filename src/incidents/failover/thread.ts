@@ -50,6 +50,11 @@ export function withOtherWaitingJobs(incident: Incident, news: News): News {
   return { ...news, ...worded(title, [joinText(names, ', ')]) };
 }
 
-/** The reply about the lost changes says which jobs are disabled. */
-export const isReversalOfDisabledJob = ({ kind, facts }: News): boolean =>
-  kind === 'replication-direction-switched' && facts?.cause === 'failover' && facts.isDisabled === true;
+/**
+ * Proxmox reverses the job of each guest that leaves a failed node. What matters about that is in the reply about the
+ * lost changes, and a job that then fails is reported as failing.
+ */
+export const isReversalInOutage = ({ kind, phase, facts }: News): boolean =>
+  kind === 'replication-direction-switched' &&
+  facts?.cause === 'failover' &&
+  (phase === 'goes-on' || facts.isDisabled === true);

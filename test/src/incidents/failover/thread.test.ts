@@ -49,3 +49,17 @@ test('all jobs that wait for the node share one reply', () => {
   expect(repliesTo(waits(103))).toEqual(['Replication of 103 db103 waits for ovh2']);
   expect(repliesTo(waits(103), waits(101))).toEqual(['Replication of 2 guests waits for ovh2\n101 db101, 103 db103']);
 });
+
+test.each([
+  ['a failover', 'failover', []],
+  ['a planned move', 'planned migration', ['Replication now runs from ovh3 to ovh2: 103-0']],
+] as const)('a job that is reversed by %s has a reply only if that is news', (_, cause, replies) => {
+  const reversed: News = {
+    ...OF_OUTAGE,
+    kind: 'replication-direction-switched',
+    severity: 'notice',
+    ...worded('Replication now runs from ovh3 to ovh2: 103-0'),
+    facts: { cause },
+  };
+  expect(repliesTo(reversed)).toEqual(replies);
+});
