@@ -38,7 +38,7 @@ export function restoredCopyPreview(plan: CopyPlan): PlanPreview {
     copyAddressLine(restoredGuestType(plan), plan.intent),
   ];
   return {
-    ...previewCard(plan, [origin, startLine(start, network)], { dangers, details }),
+    ...previewCard(plan, [origin, startLine(start, network)], { dangers, details, states: { start } }),
     ...rawLinesBlock(rawLines),
   };
 }

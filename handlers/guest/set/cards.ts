@@ -73,9 +73,16 @@ export function setPreview(plan: Plan<SetIntent>): PlanPreview {
   if (plan.intent.docker?.isAllowed) remarks.push('This gives the container more access to its node’s kernel.');
   if (pool) remarks.push('Anyone with rights on a pool in Proxmox has the same rights on its guests.');
   const lines = changeLines(plan.intent);
+  const states = statedChanges(plan.intent);
   // Among several changes, none may seem to be the only one.
-  if (lines.length > 1) return previewCard(plan, [...lines, ...remarks]);
-  return previewCard(plan, remarks, { summary: lines[0] });
+  if (lines.length > 1) return previewCard(plan, [...lines, ...remarks], { states });
+  return previewCard(plan, remarks, { summary: lines[0], states });
+}
+
+/** A value that its line shortens or puts in other words stays among the options. */
+function statedChanges({ onboot, pool, settings = [] }: SetIntent): PlanPreview['states'] {
+  const spelledOut = settings.filter((change) => describeSettingChange(change).endsWith(`→ ${change.to}`));
+  return { ...Object.fromEntries(spelledOut.map(({ name, to }) => [name, to])), onboot, pool: pool?.to };
 }
 
 function restartLines(waiting: readonly SettingChange[], { docker }: SetIntent): readonly string[] {

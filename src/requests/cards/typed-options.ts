@@ -3,6 +3,7 @@ import type { CardText } from '../../core/chat/card.ts';
 import type { ChangeCommand, PlanPreview } from '../../core/commands/command.ts';
 import { typedNotes } from '../../core/plans/private-options.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
+import { formatWholeDuration } from '../../core/text/format.ts';
 import { maskSecrets } from '../../core/text/mask-secrets.ts';
 import { quoteWord } from '../../core/text/quote-word.ts';
 
@@ -41,6 +42,7 @@ export function typedOptionLines(
     const read = command?.options?.[name]?.schema.safeParse(typed).data;
     if (previews.every(({ states }) => isStatedAs(states?.[name], value, read))) return [];
     if (statesAmount(plan.title, name, value)) return [];
+    if (name === 'for' && statesLength(plan.title, read)) return [];
     return [`${name}:${quoteWord(maskSecrets(value))}`];
   });
   // Masked as one line, an option with a name like `token` would hide all that follow it.
@@ -56,6 +58,12 @@ function isStatedAs(stated: unknown, typed: string, read: unknown): boolean {
 function statesAmount(title: string, name: string, typed: string): boolean {
   const [, number, unit] = /^([\d.]+) ?(?:([MGT])(?:i?B)?)?$/i.exec(typed) ?? [];
   return !!number && asWords(title).includes(asWords(unit ? `${name} ${number} ${unit}iB` : `${number} ${name}`));
+}
+
+/** A title has `for:4h` as `for 4 h`, which `for 4 h 30 min` is not. */
+function statesLength(title: string, seconds: unknown): boolean {
+  if (typeof seconds !== 'number' || !Number.isFinite(seconds)) return false;
+  return new RegExp(` for ${formatWholeDuration(seconds)} (?!\\d)`).test(asWords(title));
 }
 
 /** With a blank at each end, `ovh1` is not found in `ovh10`. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { draw, planFor } from './planned-cards.ts';
+import { draw, planFor, planned } from './planned-cards.ts';
 
 test.each<[string, Record<string, string>, string | undefined]>([
   ['leave out what the title names', { hostname: 'Web', node: 'ovh10', cluster: 'off' }, undefined],
@@ -29,6 +29,10 @@ test.each<[string, Record<string, string>, string | undefined]>([
   ['ct reboot', { timeout: '2m' }, undefined],
   ['replication add', { schedule: 'mon..fri 8..18:00', rate: '7' }, 'rate:7'],
   ['file restore', { overwrite: 'yes' }, undefined],
+  ['ceph noout', { for: '120m' }, undefined],
+  ['ceph noout', { for: '3h' }, 'for:3h'],
+  ['disk add', { path: '/srv/data' }, undefined],
+  ['disk add', { path: '/srv', backup: 'no' }, 'path:/srv backup:no'],
 ])('%s leaves out of %j exactly what its sentences say', (command, options, shown) => {
   expect(/^Options: (.*)/m.exec(draw(planFor(command), { options }).above)?.[1]).toEqual(shown);
 });
@@ -40,4 +44,23 @@ test.each<[Record<string, string>, string | undefined]>([
 ])('of the sizes %j, those that the title states are not repeated', (options, shown) => {
   const { above } = draw({ ...planFor('ct resize'), title: 'Resize CT 117 wiki: 2 cores, memory 4 GiB' }, { options });
   expect(/^Options: (.*)/m.exec(above)?.[1]).toEqual(shown);
+});
+
+test.each<[string, string, Record<string, string>, string | undefined]>([
+  ['set', 'VLAN tag of', { vlan: '20' }, undefined],
+  ['set', 'VLAN tag of', { vlan: '2', card: 'net1' }, 'vlan:2 card:net1'],
+  ['set', 'Change pool', { pool: 'web' }, undefined],
+  ['set', 'Change pool', { pool: 'none', onboot: 'no' }, 'pool:none onboot:no'],
+  ['set', 'sockets', { sockets: '2', cpulimit: '1' }, 'cpulimit:1'],
+  ['ct restore', 'a copy', { start: 'yes', network: 'yes' }, 'network:yes'],
+  ['ct restore', 'Replace', { overwrite: 'yes', start: 'yes' }, undefined],
+  ['vm restore', 'Replace', { overwrite: 'yes', start: 'yes' }, 'start:yes'],
+])('the plan of %s that is titled “%s” leaves out of %j what it states', (command, words, options, shown) => {
+  const fitting = planned.filter(({ plan }) => plan.command === command && plan.title.includes(words));
+  expect(/^Options: (.*)/m.exec(draw(fitting.at(-1)!.plan, { options }).above)?.[1]).toEqual(shown);
+});
+
+test('a length that is only the beginning of the one in the title is kept', () => {
+  const plan = { ...planFor('ceph noout'), title: 'Set Ceph noout for 2 h 30 min' };
+  expect(draw(plan, { options: { for: '2h' } }).above).toContain('Options: for:2h');
 });
