@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { withTableDetails } from '../../../src/core/text/table.ts';
-import { answerOf } from '../../support/commands/call-command.ts';
+import { answerOf, noAlerts } from '../../support/commands/call-command.ts';
 import { backup, backupJob, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
 
 /** It is 14:02 in Paris, and the job runs at 02:30. */
@@ -82,4 +82,22 @@ test.each([
   const { table } = await answerOf('backup list', { vmid: '200' }, world);
   expect(table?.rows[0]?.[2]).toBe(note);
   expect(table?.claims).toHaveLength(usable);
+});
+
+test.each([
+  ['failed last night', 'fx', 35, /^Last backup FAILED for 1 of/],
+  ['failed, and has no result since', 'x ', 59, /^Last backup FAILED for 1 of/],
+  ['failed, and was backed up afterwards', 'fx', 3, /no backup job/],
+  ['failed only the night before', 'xf', 11, /no backup job/],
+])('where others have no job, a guest that %s decides the title', async (_, nights, hours, title) => {
+  const world = { ...fourNodes(), backupJobs: [backupJob('nightly', [103])], backups: [backup(103, hours)] };
+  const backupNights = async () => ({ last: '2026-11-15', guests: { 103: nights } });
+  const card = await answerOf('backup list', {}, world, { alerts: { ...noAlerts, backupNights } });
+  expect(card.title).toMatch(title);
+  if (!card.title.includes('FAILED')) return;
+  expect(card.lines?.slice(0, 2)).toEqual([
+    'The last backup failed: 103 robotoff',
+    expect.stringMatching(/^No backup job: /),
+  ]);
+  expect(card.lines).toContainEqual(expect.stringMatching(/^Next: find the cause with .*task list/));
 });

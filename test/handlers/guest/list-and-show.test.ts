@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { listLastSeenGuests } from '../../../handlers/guest/list-and-show.ts';
 import { settingRowsFor } from '../../../handlers/guest/settings/table.ts';
 import type { CardWithOffers } from '../../../src/core/commands/command.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
@@ -151,5 +152,14 @@ test.each([
     world.settings = { [vmid]: Object.fromEntries(Object.entries(config).map(([key, now]) => [key, { now }])) };
     const { facts } = await answerOf(vmid === 200 ? 'vm show' : 'ct show', { vmid: String(vmid) }, world);
     expect(facts?.find(({ label }) => label === 'Passed through')?.value).toBe(named);
+  },
+);
+
+test.each([{ vlan: 20 }, { onboot: false }, { pending: true }])(
+  'a silent cluster has no list by %j, since its last list would pass for the answer',
+  (filter) => {
+    const list = () =>
+      listLastSeenGuests(undefined, filter, { name: 'off', guests: [] } as never, { root: '/pve ' } as never);
+    expect(list).toThrow(/are UNKNOWN/);
   },
 );

@@ -151,6 +151,7 @@ export interface Around {
   /** By node. */
   readonly damagedPools?: Readonly<Record<string, readonly string[]>>;
   readonly blockedStorages?: readonly string[];
+  readonly vmSpace?: PlanContext['vmSpace'];
   /** vmids the asker may see. */
   readonly sees?: (vmid: number) => boolean;
   readonly sites?: readonly ClusterSite[];
@@ -240,6 +241,7 @@ export function planContext(world: FakeWorld, around: Around = {}): PlanContext 
     keepOffOrders: async () => around.keptOff ?? [],
     damagedPools: async (node) => around.damagedPools?.[node] ?? [],
     blockedStorages: around.blockedStorages,
+    vmSpace: around.vmSpace,
     underWay: async () => [],
     people: async () => around.people ?? [],
     clusters: [{ name: world.name, reader: fakeView(world, around.sees), nodes: around.nodes ?? fakeNodes([]) }],

@@ -173,3 +173,12 @@ test('a backup of yesterday is recent, one of the day before or a broken one is 
   world.broken.backups = 'no right to see them';
   expect((await destroy()).risks[0]?.says).toBe('Whether there is a backup is unknown.');
 });
+
+test.each([
+  ['ct', '103'],
+  ['vm', '200'],
+])('a running %s is refused with a button for its shutdown', async (noun, vmid) => {
+  const { world } = scenarioWith(guest(Number(vmid), { status: 'running' }));
+  const offers = [{ label: `Shut down ${vmid}`, command: `${noun} shutdown`, options: { vmid } }];
+  await expect(planOf(`${noun} destroy`, { vmid }, world)).rejects.toMatchObject({ offers });
+});
