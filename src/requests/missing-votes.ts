@@ -35,10 +35,12 @@ export function statusLine(
     .map((vote) => `${scene.nameOf(vote.person)} ${VOTED[vote.kind]}`);
   const approvals = needs.filter((need) => need.kind === 'approvals');
   const tasks = describeRequesterTasks(request, needs);
-  const asked = `Requested by ${requester}`;
+  // The footer of a card names the requester, and so does the title of a reminder.
+  const waitsOnlyForRequester = approvals.length === 0 && votes.length === 0;
+  if (tasks && waitsOnlyForRequester) return cardText`The requester must ${tasks} before ${until}.`;
 
   // The title of a card that calls people says who asks.
-  const sentences: CardText[] = scene.calls ? [] : [`${asked}.`];
+  const sentences: CardText[] = scene.calls ? [] : [`Requested by ${requester}.`];
   if (votes.length > 0) sentences.push(`${votes.join(', ')}.`);
   if (approvals.length > 0) {
     const byRole = approvals.map((need) => `${countMissing(need)} (${need.role})`).join(' and ');
@@ -49,8 +51,7 @@ export function statusLine(
     if (approvals.some(({ orProof }) => orProof)) sentences.push(`Instead, ${requester} can ${PROVE}.`);
     if (tasks) sentences.push(`${requester} must also ${tasks}.`);
   } else if (!tasks) sentences.push(cardText`The request stays open until ${until}.`);
-  else if (votes.length > 0) sentences.push(cardText`${requester} must ${tasks} before ${until}.`);
-  else return cardText`${asked}, who must ${tasks} before ${until}.`;
+  else sentences.push(cardText`${requester} must ${tasks} before ${until}.`);
   return joinText(sentences, ' ');
 }
 

@@ -11,8 +11,8 @@ describe('a range of addresses', () => {
   test('skips gateway, nodes, guests and open requests, also two at once, until it is full', async () => {
     const world = await openLab({ ct: RANGE }, { guests, networks: [{ bridge: 'vmbr0', dhcp: '192.168.1.7-7/24' }] });
     await Promise.all([world.oscar.says('ct create one ovh1'), world.alice.says('ct create two ovh1')]);
-    await world.oscar.reads('Requested by', '192.168.1.8');
-    await world.oscar.reads('Requested by', '192.168.1.9');
+    await world.oscar.reads(' needed: ', '192.168.1.8');
+    await world.oscar.reads(' needed: ', '192.168.1.9');
     await answers(
       world,
       'ct create three ovh1',

@@ -100,10 +100,10 @@ describe.each(['8.4', DEFAULT_PVE] as const)('the rights that setup pve prints, 
   const change = async (line: string, holds: string, command: string) => {
     const { alice, oscar, becomes, settled } = world;
     await alice.says(line);
-    const card = await alice.reads(holds, 'Requested by ');
+    const card = await alice.reads(holds, ' needed: ');
     const word = /by typing (\d+)/.exec(card)?.[1];
     if (word) await alice.confirms(word);
-    const own = !word && card.includes('who must confirm');
+    const own = !word && card.includes('The requester must confirm');
     await (own ? alice : oscar).clicks(own ? RUN_IT : 'Approve', holds);
     await becomes('done', command);
     await settled();

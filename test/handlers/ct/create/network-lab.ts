@@ -47,7 +47,7 @@ export async function openLab(house: object, more: Partial<WorldSpec> = {}, opti
 
 export async function plans(world: World, line: string, ...parts: string[]) {
   await world.oscar.says(line);
-  await world.oscar.reads('Requested by', ...parts);
+  await world.oscar.reads(' needed: ', ...parts);
   return (await world.request()).plan;
 }
 

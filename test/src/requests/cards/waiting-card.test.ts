@@ -11,13 +11,13 @@ import { draw, planFor, planned } from './planned-cards.ts';
 
 const LOSS = /\b(lost|loses?|delet(e|es|ed)|destroys?|overwrit\w+)\b/i;
 const ACCESS = /\b(access|logs? in|GitHub keys|can then open)\b/i;
-const IN_WORDS: Record<string, string> = { sudo: 'sudo', overwrite: 'replace' };
+const IN_WORDS: Record<string, string> = { sudo: 'sudo', overwrite: 'replace', start: 'started' };
 const DENIES = /\b(no|not|nothing|never|without)\b/i;
 
 describe.each(planned)('$title', ({ command, options, plan }) => {
   test('shows every option that was typed', () => {
     const { above } = draw(plan, { options });
-    const asTyped = above.toLowerCase().replaceAll(/(?<=\d) (g|m|h|d)(ib|inutes?|ours?|ays?)\b/g, '$1');
+    const asTyped = above.toLowerCase().replaceAll(/(?<=\d) (g|m|h|d)(ib|inutes?|ours?|ays?)?\b/g, '$1');
     for (const [name, value] of Object.entries(options))
       expect(asTyped).toContain((value === 'yes' && IN_WORDS[name]) || value.replace(/^@/, '').toLowerCase());
     const all = Object.fromEntries(Object.keys(command.options).map((name) => [name, `my-${name}!`]));
@@ -151,11 +151,11 @@ const shortenedPlan = {
 describe('waiting', () => test.each<Case>([
   ['for an approval', needs(approvals()), { title: /^Approval needed/, buttons: ['approve primary', 'deny', 'withdraw', 'break-glass'], lines: [/\. operator can approve until/], footer: /alice$/ }],
   ['for that of something destructive', { ...needs(approvals()), request: { risk: 'destructive' } }, { buttons: ['approve danger', 'deny', 'withdraw', 'break-glass'] }],
-  ['for a click', needs(click), { title: /^Confirmation needed/, buttons: ['confirm primary', 'withdraw'], labels: ['Run it', /Cancel/], lines: [/alice, who must confirm before/] }],
+  ['for a click', needs(click), { title: /^Confirmation needed/, buttons: ['confirm primary', 'withdraw'], labels: ['Run it', /Cancel/], lines: [/^The requester must confirm before/], footer: /asked by alice$/ }],
   ['for a click and an approval', needs(click, approvals()), { title: /^Approval/, labels: ['Confirm', /./, /./, /./, /./], lines: [/can approve until .*\. alice must also confirm\.$/] }],
   ['for the number to be typed', needs({ kind: 'typed-confirmation' }), { buttons: ['confirm danger', 'withdraw'], labels: [/…$/, /./], lines: [/by typing 103 before/] }],
   ['for a reason', needs({ kind: 'reason' }), { buttons: ['confirm primary', 'withdraw'], labels: [/…$/, /./], lines: [/must give a reason before/] }],
-  ['for a proof', needs({ kind: 'proof' }), { buttons: ['withdraw'], lines: [/who must prove/] }],
+  ['for a proof', needs({ kind: 'proof' }), { buttons: ['withdraw'], lines: [/^The requester must prove/] }],
   ['for an approval or a proof', needs(approvals(1, { orProof: true })), { lines: [/Instead, alice can prove/] }],
   ['for the second factor of approvers', needs(approvals(), { kind: 'second-factor', of: 'approvers' }), { lines: [/Each approval needs a second factor/] }],
   ['for that of the requester', needs(approvals(), { kind: 'second-factor', of: 'requester' }), { lines: [/alice must also use the second factor/] }],
@@ -164,7 +164,7 @@ describe('waiting', () => test.each<Case>([
   ['where no approver sees it', { ...needs(approvals()), isHiddenFromApprovers: true }, { lines: [/Nobody else sees/, ASKS] }],
   ['where nobody may approve', { ...needs(approvals()), refusedButtons: new Set(['approve', 'break-glass']) }, { lines: [/Nobody may approve/, ASKS], buttons: ['deny', 'withdraw'] }],
   ...onlyAdminCases,
-  ['where nobody may, and nobody needs to', { ...needs(click), refusedButtons: new Set(['approve']) }, { lines: [ASKS] }],
+  ['where nobody may, and nobody needs to', { ...needs(click), refusedButtons: new Set(['approve']) }, { lines: [/^The requester must confirm/] }],
   ['again', { request: { note: 'it changed\nmore cores' } }, { lines: [/again: it changed$/, 'More cores', ASKS], files: [] }],
   ['with dangers, notes, rivals and a reason', withEverything, { lines: ['⚠️ a', '⚠️ b', 'see {run}', 'rival', /: why$/, ASKS], files: undefined }],
   ['with a reason that a fact shows', { ...reasonAsFact, request: { options: { reason: 'why' } } }, { lines: ['For: why', ASKS], details: ['f0: v'] }],
