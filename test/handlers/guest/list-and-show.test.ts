@@ -155,7 +155,7 @@ test.each([
   },
 );
 
-test.each([{ vlan: 20 }, { onboot: false }, { pending: true }])(
+test.each([{ vlan: '20' }, { onboot: false }, { pending: true }])(
   'a silent cluster has no list by %j, since its last list would pass for the answer',
   (filter) => {
     const list = () =>
