@@ -29,7 +29,7 @@ export function describeOldDisks(
 function describeAlike(disks: readonly OldDisk[], sayTime: SayTime): CardText {
   const [first] = disks;
   if (!first) return '';
-  const { holds, until, vmid } = first;
+  const { holds, type, until, vmid } = first;
   const names = disks.map(({ volid }) => volid).join(', ');
   const [is, has, it] = disks.length > 1 ? ['are', 'have', 'them'] : ['is', 'has', 'it'];
   const toEnd = until === undefined ? '' : cardText` until ${sayTime(until)}`;
@@ -38,7 +38,9 @@ function describeAlike(disks: readonly OldDisk[], sayTime: SayTime): CardText {
       return cardText`${names} ${is} the only copy of its data${toEnd}: no backup holds ${it}.`;
     case 'last-hours': {
       const from = holds.since === undefined ? 'its backup (time unknown)' : sayTime(holds.since);
-      return cardText`Only ${names} ${has} what it wrote from ${from}${toEnd}.`;
+      // A container's backup does not record what exclude-path or a .pxarexclude kept out of it.
+      const excluded = type === 'lxc' ? ', and any files that its backups exclude' : '';
+      return cardText`Only ${names} ${has} what it wrote from ${from}${toEnd}${excluded}.`;
     }
     case 'maybe-newer':
       return cardText`${names} may be newer than the backup of ${vmid} from ${sayTime(holds.since)}.`;

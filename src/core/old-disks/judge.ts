@@ -6,7 +6,7 @@ import type { KeptContents } from './contents.ts';
 /** A config that was set aside names the disk. */
 export interface KeptDiskEvidence {
   readonly volid: string;
-  readonly aside: Pick<SetAside, 'vmid' | 'name' | 'until' | 'isNumberHeld'>;
+  readonly aside: Pick<SetAside, 'vmid' | 'type' | 'name' | 'until' | 'isNumberHeld'>;
   /** It is undefined if neither a record nor the kept config tells. */
   readonly contents: KeptContents | undefined;
   /** Where the rest of its data is: in the guest, in backups of a guest that is gone, or nowhere. */
@@ -40,6 +40,7 @@ export interface OldDisk {
   /** Whose it was. */
   readonly vmid: number;
   readonly name?: string;
+  readonly type?: SetAside['type'];
   /** The guest ran on it until then, in epoch seconds. */
   readonly until?: number;
   readonly holds: OldDiskData;
@@ -48,8 +49,8 @@ export interface OldDisk {
 export function judgeOldDisk(evidence: KeptDiskEvidence | GuestlessDiskEvidence): OldDisk {
   const { volid } = evidence;
   if (!('aside' in evidence)) return { volid, vmid: evidence.vmid, holds: dataOfGuestlessDisk(evidence) };
-  const { vmid, name, until } = evidence.aside;
-  return { volid, vmid, name, until, holds: dataOfKeptDisk(evidence) };
+  const { vmid, type, name, until } = evidence.aside;
+  return { volid, vmid, type, name, until, holds: dataOfKeptDisk(evidence) };
 }
 
 function dataOfKeptDisk({ volid, aside, contents, otherCopy }: KeptDiskEvidence): OldDiskData {

@@ -8,7 +8,7 @@ import {
 } from '../../../../src/core/old-disks/judge.ts';
 
 const volid = 'tank:subvol-103-disk-1';
-const aside = { vmid: 103, name: 'db', until: 900, isNumberHeld: false };
+const aside = { vmid: 103, type: 'lxc' as const, name: 'db', until: 900, isNumberHeld: false };
 const kept: KeptDiskEvidence = { volid, aside, contents: { since: 400, unsaved: [] }, otherCopy: 'guest' };
 const guestless: GuestlessDiskEvidence = { volid, vmid: 103, wasDestroyed: false, lastBackup: 400 };
 const HOURS = { kind: 'last-hours', since: 400 } as const;
