@@ -9,6 +9,7 @@ import { Failed, plainFailure, throwRefusal, unlessFailed } from '../../../../sr
 import { setAsideOf } from '../../../../src/core/operations/guest/set-aside.ts';
 import type { PlanDanger } from '../../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../../src/core/pve/guest-label.ts';
+import { describeSkippedFiles } from '../../../../src/core/pve/skipped-files.ts';
 import { GUEST_NOUN } from '../../../../src/core/pve/type-words.ts';
 import { formatIsoDateTime } from '../../../../src/core/text/format.ts';
 import { nodeCall } from '../../../../src/core/verbs/call.ts';
@@ -200,6 +201,7 @@ function dangersOfRestore(
   return [
     { code: 'older-copy', says },
     ...damagedBackupDangers(backup),
+    ...(backup.skipped ? [{ code: 'damaged-backup' as const, says: describeSkippedFiles(backup.skipped) }] : []),
     ...(drives.length > 0 ? [{ code: 'may-not-boot' as const, says: emptied }] : []),
   ];
 }

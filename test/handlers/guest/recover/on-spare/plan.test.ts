@@ -66,6 +66,7 @@ test.each<Row>([
   ['takes the node that somebody names', { intent: { node: 'ovh3' } }, typed({ target: 'OVH3' })],
   ['keeps the approved backup and node', { intent: { backup: BACKUP.volid, node: 'ovh4' } }, world({ backups: [BACKUP, NEWER] }), approved({ backup: BACKUP.volid, node: 'ovh4' })],
   ['says that it skips a damaged backup', { intent: { backup: BACKUP.volid }, observations: [{}, { label: /newer backup is skipped/ }] }, world({ backups: [BACKUP, { ...NEWER, verified: 'failed' }] })],
+  ['warns of a backup that lacks files', { dangers: /damaged-backup/ }, world({ backups: [{ ...BACKUP, skipped: ['a.txt'] }] })],
   ['warns of a backup that may be damaged', { dangers: /damaged-backup/ }, world({ backups: [{ ...BACKUP, isUnproven: true }] })],
   ['warns that no job backs the guest up here', { dangers: /backups-end/ }],
   ['empties a drive whose image is missing, and warns', { names: 'restore,empty-ide2,start', dangers: /may-not-boot/ }, vmWith('ide2: local:iso/a.iso,media=cdrom')],
