@@ -35,7 +35,7 @@ export const LEFT_OUT: Readonly<Record<string, readonly NewsKind[]>> = {
   'It is a notice, which calls nobody even without an exception.': ['node-maintenance', 'ha-disarmed', 'system-backup-missing'],
   'It has one severity and one subject, like the lock or the QDevice that take part.': [
     'votes-unexpected', 'ha-move-failing', 'replication-never-run',
-    'ha-may-not-start', 'mount-not-backed-up', 'backup-test-failed',
+    'ha-may-not-start', 'mount-not-backed-up', 'backup-test-failed', 'storage-on-root-disk',
   ],
   'It is always told, which test/src/core/alerts/exceptions.test.ts checks for each source.': ['guest-runs-twice', 'cluster-split', 'disk-in-doubt', 'unfinished-receive'],
   'It is about the bot, so no state of the cluster gives a verdict.': ['not-monitored', 'bot-trouble', 'store-outdated', 'schedule-blocked'],
