@@ -20,11 +20,12 @@ export const storageServerCheck = defineCheck({
     const { everything } = context;
     const interrupted = interruptedBy(changes, context);
     const guests = interrupted.guests.flatMap(({ vmid }) => context.configured(vmid) ?? []);
-    // A copy that the plan itself makes serves nothing, and a first search for the servers reads every guest.
+    // A copy that the plan itself makes serves nothing.
     if (guests.length + interrupted.nodes.length === 0) return {};
+    const vmids = guests.map(({ vmid }) => vmid);
     const known = answerOf(
       await attempt(() =>
-        Promise.all([everything.diskServers(), everything.backupStorages(), readStorageServers(everything)]),
+        Promise.all([everything.diskServers(), everything.backupStorages(), readStorageServers(everything, vmids)]),
       ),
     );
     if (!known) return { notes: ['Bascule cannot check whether this interrupts the server of a storage.'] };

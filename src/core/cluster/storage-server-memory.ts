@@ -39,8 +39,10 @@ export function withStorageServers<C extends ClusterConnection>(connection: C, p
     reader(recallGuest) {
       const reader = connection.reader(recallGuest);
       let found: Promise<readonly StorageServer[]> | undefined;
-      const find = async () => (await locateServers(reader, parts, Number.POSITIVE_INFINITY)).servers;
-      return withOverrides(reader, { storageServers: () => (found ??= find()) });
+      const find = async (suspects?: readonly number[]) =>
+        (await locateServers(reader, parts, Number.POSITIVE_INFINITY, suspects)).servers;
+      const findAll = () => (found ??= find());
+      return withOverrides(reader, { storageServers: (suspects) => (suspects ? find(suspects) : findAll()) });
     },
   };
 }
@@ -52,7 +54,12 @@ export async function renewStorageServers(reader: ClusterReader, parts: Parts): 
   return servers;
 }
 
-async function locateServers(reader: ClusterReader, { store, clock, nodes }: Parts, mostAge: number) {
+async function locateServers(
+  reader: ClusterReader,
+  { store, clock, nodes }: Parts,
+  mostAge: number,
+  suspects?: readonly number[],
+) {
   const hosts = await readStorageHosts(reader);
   if (hosts.size === 0) return { servers: [], remembered: {}, hasSearched: false };
   const remembered = { ...(await readJsonSetting<RememberedHosts>(store, settingOf(reader.name))) };
@@ -63,7 +70,7 @@ async function locateServers(reader: ClusterReader, { store, clock, nodes }: Par
     return !last || Math.abs(at - last.at) >= mostAge || hasOtherName(last.owner, guests);
   };
   const due = [...new Set(hosts.values())].filter(isDue);
-  const search = due.length > 0 ? await searchHostOwners(due, { reader, nodes }) : NOTHING_SEARCHED;
+  const search = due.length > 0 ? await searchHostOwners(due, { reader, nodes }, suspects) : NOTHING_SEARCHED;
   for (const host of due) {
     const owner = chooseOwner(search.owners.get(host), remembered[host]?.owner, search.known, guests);
     const storages = [...hosts.keys()].filter((id) => hosts.get(id) === host);

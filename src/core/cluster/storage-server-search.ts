@@ -27,8 +27,15 @@ const AGENTS_AT_ONCE = 2;
 
 const ifReadable = <T>(read: () => Promise<T>) => unlessFailed(() => asOptional(read));
 
-/** The cheap ways come first, and the search ends as soon as every host has its owner. */
-export async function searchHostOwners(hosts: readonly string[], sources: Sources): Promise<HostSearch> {
+/**
+ * The cheap ways come first, and the search ends as soon as every host has its owner.
+ * With `suspects`, only the guests with these vmids are read.
+ */
+export async function searchHostOwners(
+  hosts: readonly string[],
+  sources: Sources,
+  suspects?: readonly number[],
+): Promise<HostSearch> {
   const { reader } = sources;
   const owners = new Map<string, HostOwner>();
   const known = new Set<string | number>();
@@ -52,8 +59,11 @@ export async function searchHostOwners(hosts: readonly string[], sources: Source
   if (hosts.every((host) => owners.has(host) || !canonicalIp(host))) return { owners, known };
 
   const isReadable = ({ node }: Guest) => members.some(({ name, online }) => online && name === node);
+  const isSuspect = ({ vmid }: Guest) => suspects?.includes(vmid) ?? true;
   const readOne = (guest: Guest) => ifReadable(() => reader.guestDetailFromConfig(guest));
-  const details = (await mapWithLimit(guests.filter(isReadable), readOne)).flatMap((detail) => detail ?? []);
+  const details = (await mapWithLimit(guests.filter(isSuspect).filter(isReadable), readOne)).flatMap(
+    (detail) => detail ?? [],
+  );
   const noteGuest = ({ vmid, name }: Guest, addresses: readonly string[]) => note({ vmid, name }, name, addresses);
   const noteFixed = (guest: GuestDetail) => noteGuest(guest, fixedAddresses(guest));
   const running = details.filter(({ status }) => status === 'running');

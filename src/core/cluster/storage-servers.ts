@@ -5,9 +5,14 @@ import type { StorageServer } from './storages.ts';
 
 export type { StorageServer };
 
-/** A reader that is not a running bot's knows of none. */
-export const readStorageServers = async (reader: ClusterReader): Promise<readonly StorageServer[]> =>
-  (await reader.storageServers?.()) ?? [];
+/**
+ * A reader that is not a running bot's knows of none. The search for a server that is not remembered reads every guest,
+ * so whoever asks only about some guests names their vmids as `suspects`. Other guests may then be missing.
+ */
+export const readStorageServers = async (
+  reader: ClusterReader,
+  suspects?: readonly number[],
+): Promise<readonly StorageServer[]> => (await reader.storageServers?.(suspects)) ?? [];
 
 export const serverOfStorage = (servers: readonly StorageServer[], id: string | undefined): StorageServer | undefined =>
   servers.find(({ storage }) => storage === id);

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { HOUR, toMs } from '../../../../src/core/basics/time-units.ts';
 import type { Clock } from '../../../../src/core/clock.ts';
 import type { ClusterConnection } from '../../../../src/core/cluster/cluster.ts';
@@ -56,4 +56,18 @@ test.each<[string, number, string[], ...Given[]]>([
   ['is searched for at once where the storage gets another one', 0, ['ovh2'], world({ diskServers: { nas: 'ovh2' } })],
 ])('the remembered server of a storage %s', async (_name, hours, expected, ...changes) => {
   expect(await serversAfter(hours, ...changes)).toEqual(expected);
+});
+
+test.each([
+  ['the server', [103], STAYS],
+  ['another guest', [101], []],
+  ['no guest', [], []],
+])('without a memory, a question about %s reads no other guest', async (_name, suspects, expected) => {
+  const reader = contextOf(scenarioWith(world({ diskServers: { nas: '10.1.0.103' } }))).everything;
+  const read = vi.spyOn(reader, 'guestDetailFromConfig');
+  const parts = { store: { setting: async () => undefined, saveSetting: vi.fn() }, clock: { now: () => 0 } as Clock };
+  const connection = withStorageServers({ reader: () => reader } as unknown as ClusterConnection, parts);
+
+  expect((await readStorageServers(connection.reader(), suspects)).map(nameOfStorageServer)).toEqual(expected);
+  expect(read.mock.calls.map(([{ vmid }]) => vmid)).toEqual(suspects);
 });
