@@ -17,7 +17,7 @@ export const TASKS: readonly (readonly [task: string, commands: RegExp])[] = [
 // biome-ignore format: a table reads best with one row on each line
 export const LOOK_ALIKES: readonly Readonly<Record<string, string>>[] = [
   { shutdown: 'is clean', stop: 'is by force, and loses unsaved data' },
-  { restore: 'brings a guest back from a backup', recover: 'starts it on another node when its own is off', 'snapshot rollback': 'puts it back to a snapshot' },
+  { restore: 'brings a guest back from a backup', recover: 'starts it elsewhere when its node or pool has failed', 'snapshot rollback': 'puts it back to a snapshot' },
   { 'backup delete': 'deletes one backup', 'backup remove': 'removes a backup job, and keeps its backups' },
   { 'backup run': 'backs up now', 'backup add': 'creates a job', 'backup cover': 'adds guests to a job' },
   { 'alert ack': 'ends reminders', 'alert snooze': 'pauses them', 'alert silence': 'holds back new alerts too' },
