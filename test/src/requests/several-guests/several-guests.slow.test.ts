@@ -1,4 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
+import { setIdentity } from '../../../../adapters/simulator/cluster/identity.ts';
+import type { SimulatedPveVersion } from '../../../../adapters/simulator/cluster/types.ts';
+import { DEFAULT_PVE } from '../../../../adapters/simulator/cluster/versions.ts';
 import type { RequestState } from '../../../../src/core/plans/request.ts';
 import { APPROVAL_NEEDED } from '../../../../src/core/text/common-words.ts';
 import { withHeldLocksOnly } from '../../../../src/requests/under-way.ts';
@@ -9,8 +12,8 @@ let world: World;
 afterEach(() => world.close());
 const { grants, jump, keysOf } = accessIn(() => world);
 
-async function open() {
-  world = await openSshAccessWorld({ automations: [], simulator: { speed: 1000 } }, 'ask');
+async function open(pve: SimulatedPveVersion = DEFAULT_PVE) {
+  world = await openSshAccessWorld({ pve, automations: [], simulator: { speed: 1000 } }, 'ask');
   return world.simulator.faults;
 }
 
@@ -102,15 +105,22 @@ test.each([false, true])('a stop undoes only the current guest (restart of the b
   expect(touched()).toEqual([102, 117, 117]);
 });
 
-test.each<[string, () => unknown, RegExp]>([
-  ['is locked', () => (world.guest(120)!.config['lock'] = 'rollback'), /Stopped, nothing changed[\s\S]*rollback/],
+test.each<[string, SimulatedPveVersion, () => unknown, RegExp]>([
   [
-    'is another one',
+    'is locked',
+    DEFAULT_PVE,
+    () => (world.guest(120)!.config['lock'] = 'rollback'),
+    /Stopped, nothing changed[\s\S]*rollback/,
+  ],
+  ['has another uid', DEFAULT_PVE, () => setIdentity(world.simulator.world, world.guest(120)!), /another guest/],
+  [
+    'has another MAC address and no uid',
+    '9.2',
     () => (world.guest(120)!.config['net0'] = 'name=eth0,bridge=vmbr0,hwaddr=BC:24:11:00:00:77'),
     /another guest/,
   ],
-])('the run ends at a guest that %s by its turn, and undoes nothing', async (_, change, cause) => {
-  await open();
+])('the run ends at a guest that %s by its turn, and undoes nothing', async (_, pve, change, cause) => {
+  await open(pve);
   const id = await holdAt(102, 'snapshot create 102,120,200 before');
   change();
   world.tasks.release();

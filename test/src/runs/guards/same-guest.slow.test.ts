@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { setIdentity } from '../../../../adapters/simulator/cluster/identity.ts';
+import type { SimulatedPveVersion } from '../../../../adapters/simulator/cluster/types.ts';
+import { DEFAULT_PVE } from '../../../../adapters/simulator/cluster/versions.ts';
 import type { World } from '../../../support/fakes/bot-world.ts';
 import { PVE_WITH_AND_WITHOUT_UIDS } from '../../../support/setup/extent.ts';
 import { openRuns } from '../requests-by-id.ts';
@@ -31,8 +33,8 @@ test('the card of a failed move says that the container stays down, and nothing 
 
 describe('in the middle of a drain', () => {
   /** Of ovh4, VM 200 moves first and CT 120 after it. */
-  async function drain(meanwhile: (world: World) => void) {
-    const { world, approves, asks, beforeCallOf, ends } = await openRuns(withSsh);
+  async function drain(meanwhile: (world: World) => void, pve: SimulatedPveVersion = DEFAULT_PVE) {
+    const { world, approves, asks, beforeCallOf, ends } = await openRuns({ ...withSsh, pve });
     world.simulator.world.state.options.max_workers = 1;
     const id = await asks('node drain ovh4');
     const [first] = (await world.request()).plan.steps;
@@ -41,11 +43,15 @@ describe('in the middle of a drain', () => {
   }
   const withSsh = { ssh: true, simulator: { speed: 1000 } };
 
-  test.each<[string, object]>([
-    ['another network card', { net0: 'hwaddr=BC:24:11:00:00:01,bridge=vmbr0' }],
-    ['another name', { hostname: 'payroll' }],
-  ])('a guest with %s under the same number is not moved', async (_, change) => {
-    const { world, state, card } = await drain(({ guest }) => Object.assign(guest(120)!.config, change));
+  test.each<[string, SimulatedPveVersion, object]>([
+    ['another network card', '9.2', { net0: 'hwaddr=BC:24:11:00:00:01,bridge=vmbr0' }],
+    ['another name', '9.2', { hostname: 'payroll' }],
+    ['another uid', DEFAULT_PVE, {}],
+  ])('a guest with %s under the same number is not moved (PVE %s)', async (_, pve, change) => {
+    const { world, state, card } = await drain(({ guest, simulator }) => {
+      Object.assign(guest(120)!.config, change);
+      setIdentity(simulator.world, guest(120)!);
+    }, pve);
     expect([state, world.guest(120)!.node]).toEqual(['failed', 'ovh4']);
     expect(card).toContain('that was approved');
     expect(card).not.toContain('payroll');
