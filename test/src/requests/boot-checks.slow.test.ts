@@ -45,7 +45,10 @@ test('a reboot of several VMs awaits each agent, and asks it what monitoring ask
   world.clock.passes(300_000);
   await expect.poll(() => card(id)).toMatch(/1 with WARNINGS.*VM 299[^\n]*not confirmed/s);
   const asked = world.simulator.requests.flatMap(({ path }) => /(200|299)\/agent\/.*/.exec(path)?.[0] ?? []);
-  expect(new Set(asked)).toEqual(new Set(['200/agent/get-fsinfo', '200/agent/info', '299/agent/info']));
+  const forStorageServers = ['200/agent/network-get-interfaces', '299/agent/network-get-interfaces'];
+  expect(new Set(asked)).toEqual(
+    new Set(['200/agent/get-fsinfo', '200/agent/info', '299/agent/info', ...forStorageServers]),
+  );
 });
 
 test('a VM that does not boot stops the other reboots after ten minutes, and the card offers to go on', async () => {
