@@ -48,6 +48,7 @@ import { readServerPruningFacts } from '../inventory/server-pruning.ts';
 import { backupJobStorage } from '../inventory/storages.ts';
 import { findBackupJob } from '../job-changes/steps.ts';
 import { nextPruningFacts } from '../losses/next-pruning.ts';
+import { assertNotStaleTwin } from './stale-twin.ts';
 
 /** Plans a backup that is made now. */
 
@@ -92,6 +93,7 @@ export async function planBackupRun(
     await requireGuestReachable(guest, context);
     const scene = await readBackupScene(wanted, guest, context);
     const { detail, job, storage } = scene;
+    await assertNotStaleTwin(detail, what, context);
     const planned = await planBackupStep(scene, context);
     const room = await checkRoom(scene, context);
     return {

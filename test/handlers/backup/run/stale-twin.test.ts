@@ -1,0 +1,32 @@
+import { expect, test } from 'vitest';
+import { planBackupRun } from '../../../../handlers/backup/run/plan.ts';
+import type { Twin } from '../../../../src/core/twins/twin.ts';
+import { answering, contextOf, type Given, jointly, scenarioWith } from '../../../support/commands/scenario.ts';
+
+function planned(parts: Partial<Twin>, ...given: Given[]) {
+  const twin: Twin = {
+    ...{ cluster: 'spare', node: 'virt2', state: 'runs', stale: undefined, isConnected: true, isAccepted: false },
+    ...parts,
+  };
+  const context = contextOf(scenarioWith(answering({ twinsOf: async () => [twin] }), ...given));
+  return planBackupRun({ vmid: '103' }, context as never);
+}
+
+test.each<[string, Partial<Twin>]>([
+  ['the newer twin', { stale: 'there' }],
+  ['a twin that may be the newer one', {}],
+  ['each of an accepted pair', { stale: 'here', isAccepted: true }],
+])('%s is backed up', async (_, twin) => {
+  expect((await planned(twin)).steps).toHaveLength(1);
+});
+
+test.each<Twin['state']>(['runs', 'stopped'])('a stale twin is refused when the other one is “%s”', async (state) => {
+  const refusal = await planned({ stale: 'here', state }).catch((error) => error.failure);
+  expect(refusal.why).toContain('would pass for the newest');
+  expect(JSON.stringify(refusal)).not.toContain('spare');
+  expect(refusal.sparesOthers).toBeUndefined();
+});
+
+test('a stale twin keeps no other guest of a list from its backup', async () => {
+  await expect(planned({ stale: 'here' }, jointly())).rejects.toMatchObject({ failure: { sparesOthers: true } });
+});
