@@ -20,13 +20,18 @@ const guestOfPlan = ({ intent: { node, type }, target }: AsidePlan) => ({
   name: target.name,
 });
 
+const WHAT_KEEPS_IT_OFF = {
+  bot: 'Its configuration is set aside, so that it neither boots nor is backed up here. Its disks and its number are kept.',
+  root: 'Its start at boot is switched off. Backup jobs still take it, until root types the line that the result has.',
+  'second-request':
+    'Its start at boot is switched off. Backup jobs still take it, until you set it aside with the button of the result.',
+} as const;
+
 export function previewSetAside(plan: AsidePlan): PlanPreview {
   const { asideBy, onward, storage, wasRunning } = plan.intent;
   const lines = [
     ...(storage ? [`The guest is backed up to ${storage} once it is off.`] : []),
-    asideBy === 'bot'
-      ? 'Its configuration is set aside, so that it neither boots nor is backed up here. Its disks and its number are kept.'
-      : 'Its start at boot is switched off. Backup jobs still take it, until root types the line that the result has.',
+    WHAT_KEEPS_IT_OFF[asideBy],
   ];
   if (onward?.way === 'overwrite')
     lines.push('An older copy has its number in the other cluster. Set that aside first to spare an overwrite.');
@@ -53,9 +58,14 @@ export function setAsideResult(plan: AsidePlan, run: RunRecord): CardWithOffers 
   const { asideBy, node, storage } = plan.intent;
   const { lines = [], offers } = resultOfSetAsides([plan]);
   const label = guestLabel(guestOfPlan(plan));
-  if (asideBy === 'root') {
+  if (asideBy !== 'bot') {
     const card = resultCard(`${label} is off, but NOT set aside yet`, run, lines);
-    return { ...card, tone: 'warning', offers, code: [setAsideLine([guestOfPlan(plan)])] };
+    return {
+      ...card,
+      tone: 'warning',
+      offers,
+      ...(asideBy === 'root' && { code: [setAsideLine([guestOfPlan(plan)])] }),
+    };
   }
   return { ...resultCard(`${label} is ${storage ? 'backed up and ' : ''}set aside on ${node}`, run, lines), offers };
 }
@@ -72,12 +82,22 @@ export function resultOfSetAsides(plans: readonly AsidePlan[]): CardWithOffers {
     lines.push(
       `Next: type what stands below as root on ${[...forRoot].join(' or ')}. Until then, each job still backs up the stopped copy.`,
     );
+  const unfinished = plans.filter(({ intent }) => intent.asideBy === 'second-request');
+  if (unfinished.length > 0)
+    lines.push('Next: finish setting aside, with the button. Until then, each job still backs up the stopped copy.');
   const goes = (way: OnwardWay['way']) => plans.some(({ intent }) => intent.onward?.way === way);
   if (goes('restore')) lines.push('Next: restore in the other cluster, with the button.');
   if (goes('overwrite'))
     lines.push('Next: overwrite the older copy in the other cluster. That plan has a button for the newer backup.');
   if (goes('fetch')) lines.push('The other cluster has the current copy. The button moves it here, whenever you want.');
-  return { title: '', tone: 'good', lines, offers: onwardOffers(plans) };
+  return { title: '', tone: 'good', lines, offers: [...finishOffers(unfinished), ...onwardOffers(plans)] };
+}
+
+function finishOffers(plans: readonly AsidePlan[]): readonly CommandOffer[] {
+  const [first] = plans;
+  if (!first) return [];
+  const options = { vmid: plans.map(({ target }) => target.id).join(), aside: 'yes', cluster: first.cluster };
+  return [{ label: 'Finish setting aside', command: 'shutdown', options, plansSlowly: true }];
 }
 
 function onwardOffers(plans: readonly AsidePlan[]): readonly CommandOffer[] {

@@ -9,8 +9,11 @@ import type { Plan } from '../../../src/core/plans/plan.ts';
 export type OnwardWay = { readonly cluster: string; readonly way: 'restore' | 'overwrite' | 'fetch' };
 
 export type SetAsideIntent = {
-  /** Where the node does not let the bot set the config aside, root gets a line. */
-  readonly asideBy: 'bot' | 'root';
+  /**
+   * Where the node does not let the bot set the config aside, root gets a line. A config that this request changes is
+   * left to a second one.
+   */
+  readonly asideBy: 'bot' | 'root' | 'second-request';
   readonly type: 'lxc' | 'qemu';
   readonly node: string;
   /** The kept disks have its data until then, in epoch seconds. */

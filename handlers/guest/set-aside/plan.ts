@@ -24,6 +24,7 @@ import { guestTarget } from '../../cards/change-cards.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
 import { disksNotBackedUp } from '../backups.ts';
 import { readHaService } from '../ha-and-tags.ts';
+import { nodeKeepsIdentities } from '../placement/identity.ts';
 import { disableInHaStep } from '../recover/restore-on-running-node.ts';
 import { assertNotPaused, DEFAULT_SHUTDOWN_SECONDS } from '../shutdown-limits.ts';
 import type { SetAsideIntent } from './intent.ts';
@@ -55,7 +56,10 @@ export async function planSetAside(
     assertNotPaused(guest);
     const { twins, leave } = await askJudge(guest, backsUp, refusal, context);
     const until = previous?.intent.until ?? Math.floor(toSeconds(timeOfRun(context, clock.now())));
-    const { aside, whyRoot } = await rehearseSettingAside(guest, until, context);
+    const { aside: rehearsed, whyRoot } = await rehearseSettingAside(guest, until, context);
+    const whyLater = rehearsed && (await whyConfigChanges(guest, backsUp, context));
+    const aside = whyLater ? undefined : rehearsed;
+    const whoElse = whyLater ? 'second-request' : 'root';
     const storage = backsUp ? leave.route?.place.id : undefined;
     const backup = storage === undefined ? undefined : await planBackup(guest, storage, context);
     const steps = stepsToSetAside({
@@ -75,13 +79,13 @@ export async function planSetAside(
       refusal,
       target: guestTarget(guest, { identity: guest.mac }),
       title: `${titleVerbs(wasRunning, backsUp, aside !== undefined)} ${guestLabel(guest)} on ${node}`,
-      intent: { asideBy: aside ? 'bot' : 'root', type, node, until, wasRunning, storage, startOrder: startup, onward },
+      intent: { asideBy: aside ? 'bot' : whoElse, type, node, until, wasRunning, storage, startOrder: startup, onward },
       guards: [`guest:${guest.status}`, ...(backup?.guards ?? [])],
-      observations: whyRoot ? [rootFact(whyRoot)] : [],
+      observations: [...factOf('Root has to set it aside', whyRoot), ...factOf('Set aside in a second step', whyLater)],
       risks: [...dangersOfLeaving(guest, leave, context), ...(backup?.risks ?? [])],
       steps,
       locks: backup?.locks ?? [guestLock(reader.name, vmid)],
-      // Root's line does the rest, so the policies are asked the same.
+      // Root's line may do the rest, so the policies are asked the same.
       ...(!aside && { also: [{ action: `${GUEST_NOUN[type]}.restore`, risk: 'disruptive' as const }] }),
     };
   });
@@ -123,6 +127,20 @@ async function rehearseSettingAside(
   }
 }
 
+/**
+ * The node sets aside only the very config that the plan has read. Proxmox applies pending settings at a shutdown, and
+ * when it starts a stopped VM for its backup. Since 9.3, a backup's lock gives a guest its first identity.
+ */
+async function whyConfigChanges(guest: GuestDetail, backsUp: boolean, { everything }: Context) {
+  const appliesPending = guest.status !== 'stopped' || (backsUp && guest.type === 'qemu');
+  if (appliesPending && (await everything.pendingSettings(guest)).size > 0)
+    return 'Its pending settings change its configuration first';
+  const lacksIdentity = backsUp && !guest.pveIdentity;
+  if (lacksIdentity && (await nodeKeepsIdentities(guest.node, everything)))
+    return 'The backup changes its configuration first, since Proxmox gives it an identity';
+  return undefined;
+}
+
 /** The guest is stopped by then, so nothing suspends it. */
 async function planBackup({ vmid }: Guest, storage: string, context: Context) {
   const plan = await planBackupRun({ vmid: String(vmid), storage }, { ...context, previous: undefined });
@@ -143,7 +161,8 @@ function refuseForRoot(guest: Guest, whyRoot: string | undefined, what: string, 
   return throwRefusal('conflict', { why, next });
 }
 
-const rootFact = (value: string): Fact => ({ label: 'Root has to set it aside', value, stands: 'in-summary' });
+const factOf = (label: string, value: string | undefined): Fact[] =>
+  value ? [{ label, value, stands: 'in-summary' }] : [];
 
 function titleVerbs(shutsDown: boolean, backsUp: boolean, setsAside: boolean): string {
   const last = setsAside ? 'set aside' : 'keep off';

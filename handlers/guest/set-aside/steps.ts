@@ -13,7 +13,7 @@ export interface SetAsideWork {
   readonly mayTwinRun: boolean;
   readonly backup: readonly PlannedStep[];
   readonly leaveHa: readonly PlannedStep[];
-  /** It is undefined where root has to set the config aside. */
+  /** It is undefined where root, or a second request, has to set the config aside. */
   readonly aside: SetAside | undefined;
 }
 

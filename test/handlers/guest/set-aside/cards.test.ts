@@ -13,6 +13,7 @@ test.each<[string, object[], string[]]>([
   ['restores in start order', [done(100, 'restore'), done(101, 'restore', { startOrder: 1 })], ['restore 101,100 yes yes spare']],
   ['starts no guest that was stopped', [done(100, 'restore'), done(101, 'restore', { wasRunning: false })], ['restore 100 yes yes spare', 'restore 101 yes no spare']],
   ['overwrites one guest at a time', [done(100, 'overwrite'), done(101, 'overwrite')], ['restore 100 yes yes spare', 'restore 101 yes yes spare']],
+  ['finishes what a changed config has left', [done(100, 'restore', { asideBy: 'second-request' })], ['shutdown 100 yes prod', 'restore 100 yes yes spare']],
   ['fetches the current twins with a backup', [done(100, 'fetch'), done(101, 'fetch')], ['shutdown 100,101 yes yes spare']],
 ])('the result %s, and names the other cluster only in its buttons', (_, plans, expected) => {
   const { lines, offers = [] } = resultOfSetAsides(plans as never);

@@ -87,6 +87,24 @@ test('a planned switch begins at migrate, and its guest keeps its number and rai
   expect(text).toMatch(/number 101 belongs to a guest that .* was set aside/);
 });
 
+test('guests whose config changes on the way are set aside by a second button, and no stale twin is backed up', async () => {
+  const world = await openSpareWorld({ pve: '9.3' });
+  delete world.guest('prod', 100)!.config.meta;
+  await world.asRoot('prod', 'PUT', '/nodes/virt1/qemu/102/config', { cores: 7 });
+
+  const { request, text } = await world.carriesOut('shutdown 100,101,102 backup:yes aside:yes cluster:prod');
+  expect(request?.state, text).toBe('done');
+  expect([100, 101, 102].map((vmid) => world.guest('prod', vmid)?.config.onboot)).toEqual([0, undefined, 0]);
+  await presses(world, 'Restore and start 3 guests there');
+  await world.passes(2);
+  expect((await world.types('backup run 100 cluster:prod')).text).toContain('would pass for the newest');
+  await presses(world, 'Finish setting aside');
+
+  expect([...world.prod.world.state.guests.keys()]).toEqual([]);
+  expect(running(world, 'spare', [100, 101, 102])).toEqual([100, 101, 102]);
+  expect([world.readNote('spare', 100), world.guest('spare', 100)?.config.onboot]).toEqual(['morning', 1]);
+});
+
 test('a spare with a namespace of its own gets root’s line, and without the node program root sets aside', async () => {
   const spare = { ...SPARE_HOST, backups: [backupServerStorage('pbs', { namespace: 'spare' })] };
   const apart = await openSpareWorld({ sites: { spare } });

@@ -10,6 +10,7 @@ import {
   inContext,
   scenarioWith,
   ssh,
+  world,
 } from '../../../support/commands/scenario.ts';
 
 const twin = (stale: Twin['stale']) =>
@@ -22,6 +23,8 @@ const lostGuest = async () => ({ config: {}, digest: 'a'.repeat(40) }) as never;
 const open = ssh({ lostGuest, dryRun: async () => ({}) as never });
 const closed = ssh({ lostGuest, dryRun: async () => failure('forbidden') });
 
+const pending = world({ settings: { 103: { memory: { now: '512', next: '1024' } } } });
+
 async function planned(...given: Given[]) {
   const context = contextOf(scenarioWith(guest(103, { onboot: true }), ...given));
   return planSetAside(await context.reader.findGuest('103'), {}, context as never);
@@ -30,8 +33,10 @@ async function planned(...given: Given[]) {
 // biome-ignore format: this is a table
 test.each<[string, string, string[], ...Given[]]>([
   ['a stale twin is set aside without a danger', 'aside', [], twin('here'), open],
+  ['the pending settings of a stopped guest change nothing', 'aside', [], twin('here'), open, pending, guest(103, { status: 'stopped' })],
   ['a twin that may be the newer one gets a danger', 'aside', ['newer-copy'], twin(undefined), open],
   ['a guest that is closed to the node program no longer starts at boot', 'start-at-boot', [], twin('here'), closed],
+  ['nor does one whose shutdown applies pending settings', 'start-at-boot', [], twin('here'), open, pending],
   ['nor does one without the node program', 'start-at-boot', [], twin('here')],
 ])('%s', async (_, lastStep, dangers, ...given) => {
   const { also = [], risks = [], steps } = await planned(...given);
