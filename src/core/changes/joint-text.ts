@@ -15,6 +15,9 @@ type OfGuest = { readonly guest: Pick<Guest, 'type' | 'vmid' | 'name'> };
 export type PlannedGuest = OfGuest & { readonly plan: Plan };
 export type RefusedGuest = OfGuest & { readonly failure: Failure };
 
+/** Some verbs have two words, such as `Shut down`. */
+const VERB = /^\S*(?: (?:down|up|aside|off)\b)?/;
+
 /** Keeps what the titles of all guests say: `Move 3 guests to ovh3`, also where they come from different nodes. */
 export function jointTitle(planned: readonly PlannedGuest[]): string {
   const titles = planned.map(({ guest, plan }) => {
@@ -25,7 +28,7 @@ export function jointTitle(planned: readonly PlannedGuest[]): string {
   });
   const [first, ...others] = titles;
   if (!first || others.length === 0) return first?.whole ?? '';
-  const verbs = new Set(titles.map(({ before }) => before.replace(/ .*/, '').toLowerCase()));
+  const verbs = new Set(titles.map(({ before }) => VERB.exec(before)?.[0].toLowerCase()));
   const beginAlike = others.every(({ before }) => before === first.before);
   const beginning = beginAlike ? first.before : `${capitalize([...verbs].join(' or '))} `;
   const common = first.clauses.filter((clause) => others.every(({ clauses }) => clauses.includes(clause)));
