@@ -22,7 +22,7 @@ const GONE_KEPT_FOR = 90 * DAY;
 /** The uptime in the list of guests is some seconds old. */
 const SAME_START_WITHIN = MINUTE;
 
-type Guests = Pick<DetectorWorld, 'guests' | 'held'>;
+type Guests = Pick<DetectorWorld, 'guests' | 'held' | 'away'>;
 
 /** A cluster that does not answer at the first look is known from what was last seen of it. */
 export function beginHistory(at: number, listedAt: number, world: Guests & Pick<DetectorWorld, 'isSilent'>) {
@@ -40,12 +40,14 @@ export function beginHistory(at: number, listedAt: number, world: Guests & Pick<
 
 export function recordGuests(history: RecordedHistory, rows: readonly GuestRow[], at: number, world: Guests): void {
   const isSetAside = (vmid: number) => world.held?.[vmid] !== undefined && world.guests[vmid]?.status === 'unknown';
+  // Monitoring misses a guest only two polls later, and until then it would still count as running.
+  const left = new Set(world.away).difference(new Set(rows.map(({ vmid }) => vmid)));
   for (const row of rows)
     if (!row.template && !isSetAside(row.vmid)) recordState(history, admit(history, row), row, at);
   for (const [key, guest] of Object.entries(history.guests)) {
     const vmid = Number(key);
     if (guest.goneAt !== undefined && at - guest.goneAt > GONE_KEPT_FOR) delete history.guests[vmid];
-    const isThere = vmid in world.guests && !world.guests[vmid]?.template && !isSetAside(vmid);
+    const isThere = vmid in world.guests && !world.guests[vmid]?.template && !isSetAside(vmid) && !left.has(vmid);
     if (isThere || guest.goneAt !== undefined) continue;
     endRun(guest, history.listedAt);
     delete guest.isUnseen;

@@ -51,6 +51,17 @@ test('only the last runs are kept, and a guest that is gone for 90 days', () => 
   expect(history.guests).toEqual({});
 });
 
+test.each<[string, number[], boolean, number | undefined]>([
+  ['that has left for another cluster is gone with the first list that lacks it', [101], false, 2000],
+  ['that is about to leave, or is back, is there', [101], true, undefined],
+  ['that is only missing from one list is there', [], false, undefined],
+])('a guest %s', (_, away, isListed, goneAt) => {
+  const history = listed(since(900));
+  const row = { ...WIKI, ...since(900)(2000), tags: [] };
+  recordGuests(history, isListed ? [row as never] : [], 2000, { guests: { 101: row }, away });
+  expect(history.guests[101]?.goneAt).toBe(goneAt);
+});
+
 test('a guest whose config is set aside is gone, and not out of sight', () => {
   const history = listed(since(900));
   const row = { ...WIKI, status: 'unknown', tags: [] };
