@@ -1,5 +1,4 @@
-import { alertSince, withoutAges } from '../../../src/core/alerts/incident.ts';
-import { guestsWithProblem } from '../../../src/core/alerts/members.ts';
+import { withoutAges } from '../../../src/core/alerts/incident.ts';
 import { toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import { type TaskFilter, vmidsOfTask } from '../../../src/core/cluster/tasks.ts';
@@ -9,6 +8,7 @@ import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { maySeeSettings } from '../../guest/settings/shown.ts';
 import { findTaskStarters, findTasks, nodesWithTasks } from '../reading/find-tasks.ts';
+import { alertAsItBegan } from './alerts.ts';
 import type { GuestPast, HistorySources } from './events.ts';
 import {
   HISTORY_SCHEDULE,
@@ -107,10 +107,11 @@ async function readRequests(endedSince: number, { records, reader, mayRun }: Rea
 
 async function readAlerts(vmid: number, since: number, { alerts, reader, mayRun }: ReadContext) {
   if (!mayRun('alert list')) return [];
-  const own = (await alerts.list({ cluster: reader.name, since })).filter(({ news }) =>
-    news.some((one) => guestsWithProblem(one).some((guest) => guest.vmid === vmid)),
-  );
-  return Promise.all(
-    own.map(async (alert) => ({ at: alertSince(alert), title: (await alerts.card(withoutAges(alert))).title })),
-  );
+  const rows = (await alerts.list({ cluster: reader.name, since })).map(async (alert) => {
+    const began = alertAsItBegan(alert, vmid);
+    if (!began) return [];
+    const { title } = await alerts.card(withoutAges(began.alert));
+    return [{ at: began.at, title: alert.state === 'open' ? title : `${title} (ended)` }];
+  });
+  return (await Promise.all(rows)).flat();
 }
