@@ -77,7 +77,7 @@ export function nodeRowsOf(answer: ApiResponse | undefined): readonly ClusterSta
 }
 
 /** Only the status of the cluster and that of HA name the node that has answered. */
-export function respondentOf(path: string, answer: ApiResponse | undefined): string | undefined {
+export function nodeThatAnswered(path: string, answer: ApiResponse | undefined): string | undefined {
   if (path === '/cluster/status') return nodeRowsOf(answer).find(({ local }) => local)?.name;
   const rows = path === '/cluster/ha/status/current' ? dataOf(answer) : undefined;
   return Array.isArray(rows) ? HaStatusRow.safeParse(rows.find((row) => row?.type === 'quorum')).data?.node : undefined;

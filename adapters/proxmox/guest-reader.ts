@@ -24,7 +24,7 @@ import { StorageReader } from './storage-reader.ts';
 import { listGuestTasks } from './tasks.ts';
 import { findFreeVmid } from './vmids.ts';
 
-export type GuestAddress = Pick<Guest, 'vmid' | 'node' | 'type'>;
+export type GuestLocator = Pick<Guest, 'vmid' | 'node' | 'type'>;
 
 /** This part of the reader asks about guests: which there are, their settings and snapshots, and free vmids. */
 export class GuestReader extends StorageReader {
@@ -35,7 +35,7 @@ export class GuestReader extends StorageReader {
     this.#recallGuest = recallGuest;
   }
 
-  async guestHistory({ node, type, vmid }: GuestAddress, period: HistoryPeriod): Promise<readonly LoadSample[]> {
+  async guestHistory({ node, type, vmid }: GuestLocator, period: HistoryPeriod): Promise<readonly LoadSample[]> {
     return historySamplesFrom(await this.get(apiReads.guestHistory(node, type, vmid, period), schema.RrdAnswer));
   }
 
@@ -98,7 +98,7 @@ export class GuestReader extends StorageReader {
     return [...new Set(rows.map(({ vmid }) => vmid))];
   }
 
-  async guestDetail(guest: GuestAddress): Promise<GuestDetail> {
+  async guestDetail(guest: GuestLocator): Promise<GuestDetail> {
     const { node, type, vmid } = guest;
     // The list of pending settings would tell both, but lacks the raw lines of a container (PVE 9.2, source).
     const [status, now, next, listed] = await Promise.all([
@@ -118,11 +118,11 @@ export class GuestReader extends StorageReader {
     return guestDetailFromConfig(guest, config);
   }
 
-  async settings({ node, type, vmid }: GuestAddress): Promise<GuestSettings> {
+  async settings({ node, type, vmid }: GuestLocator): Promise<GuestSettings> {
     return guestSettingsFrom(await this.get(apiReads.guestSettings(node, type, vmid), schema.PendingSettingsAnswer));
   }
 
-  async pendingSettings(guest: GuestAddress): Promise<GuestSettings> {
+  async pendingSettings(guest: GuestLocator): Promise<GuestSettings> {
     const { node, type, vmid } = guest;
     // A plan has mostly read both already, which spares a call for each guest of a node.
     const [now, next] = await Promise.all([
@@ -179,20 +179,20 @@ export class GuestReader extends StorageReader {
     return readUpid(newest)?.start;
   }
 
-  async snapshots({ node, type, vmid }: GuestAddress): Promise<Snapshots> {
+  async snapshots({ node, type, vmid }: GuestLocator): Promise<Snapshots> {
     return snapshotsFrom(await this.get(apiReads.snapshots(node, type, vmid), schema.SnapshotsAnswer));
   }
 
-  async canSnapshot({ node, type, vmid }: GuestAddress): Promise<boolean> {
+  async canSnapshot({ node, type, vmid }: GuestLocator): Promise<boolean> {
     return (await this.get(apiReads.canSnapshot(node, type, vmid), schema.FeatureAnswer)).hasFeature;
   }
 
-  async snapshotSetup({ node, type, vmid }: GuestAddress, name: string): Promise<GuestSetup & GuestLabels> {
+  async snapshotSetup({ node, type, vmid }: GuestLocator, name: string): Promise<GuestSetup & GuestLabels> {
     const config = await this.get(apiReads.snapshotConfig(node, type, vmid, name), schema.GuestConfigAnswer);
     return { ...parseGuestSetup(config), name: config['hostname'] ?? config['name'], tags: parseTags(config['tags']) };
   }
 
-  async snapshotVolumes(guest: GuestAddress, only?: readonly string[]): Promise<readonly Volume[]> {
+  async snapshotVolumes(guest: GuestLocator, only?: readonly string[]): Promise<readonly Volume[]> {
     const { node, type, vmid } = guest;
     const names = only ?? (await this.snapshots(guest)).all.map(({ name }) => name);
     const lists = await Promise.all(

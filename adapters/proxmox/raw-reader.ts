@@ -3,7 +3,7 @@ import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { ClusterStatusRow } from '../../src/core/pve/answers/cluster.ts';
 import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
-import { BalancedAddresses, nodeRowsOf, respondentOf } from './balanced-addresses.ts';
+import { BalancedAddresses, nodeRowsOf, nodeThatAnswered } from './balanced-addresses.ts';
 import type { AnswerOrError, ProxmoxClient } from './client.ts';
 import { readParameterErrors, refusalMessage } from './errors.ts';
 import type { ApiResponse } from './http.ts';
@@ -64,7 +64,7 @@ export class RawReader {
 
   async #askMajority({ path }: ApiRead, ask: () => Promise<AnswerOrError>): Promise<AnswerOrError> {
     const first = await ask();
-    const [known, now] = [this.#client.nodeNames.get(first.url), respondentOf(path, first.answer)];
+    const [known, now] = [this.#client.nodeNames.get(first.url), nodeThatAnswered(path, first.answer)];
     if (known && now && now !== known && !this.#balanced.found.has(first.url)) await this.#probe(first.url);
     return this.#balanced.askMajority(path, first, ask);
   }
@@ -173,6 +173,6 @@ function contentOf(answer: ApiResponse): Pick<Observation, 'status' | 'data' | '
   return { status, error: 'the answer is not JSON with data: something other than Proxmox VE may be in front of it' };
 }
 
-const localNode = (answer: ApiResponse | undefined): string | undefined => respondentOf('/cluster/status', answer);
+const localNode = (answer: ApiResponse | undefined): string | undefined => nodeThatAnswered('/cluster/status', answer);
 
 const hostOf = (url: string): string => new URL(url).host;

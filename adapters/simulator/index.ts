@@ -67,7 +67,7 @@ export { SITE_WORLDS, type SimulatedSiteName } from './cluster/site-worlds.ts';
 export type { SimulatedPveVersion, SimulatorClock, WorldSpec } from './cluster/types.ts';
 export { DEFAULT_PVE, runsPve93 } from './cluster/versions.ts';
 export type { SimulatedGithub } from './github.ts';
-export type { ProgramConfig, ProgramLogLine, ScriptResult } from './node-program/call.ts';
+export type { ProgramConfig, ProgramLogLine, SimulatedScriptResult } from './node-program/call.ts';
 export type { SimulatedNodeProgram } from './node-program/index.ts';
 export { Simulator } from './simulator.ts';
 export type { SimulatedSshOptions } from './ssh-nodes.ts';

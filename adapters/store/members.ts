@@ -51,7 +51,7 @@ export interface JoinedMember {
 }
 
 /** Resolves undefined while a bot leads alone. */
-export async function joinMembers(
+export async function joinOtherBots(
   db: Kysely<Tables>,
   { url, clusters, onSessionLost, onBell }: JoinOptions,
   createFencedStore: (fence: OwnerFence) => Store,

@@ -82,12 +82,12 @@ export class WriteGate {
 
   async join(joining: JoinOptions, createStore: (gate: WriteGate) => Store) {
     if (!(await this.#migrateForMembers())) return undefined;
-    const { joinMembers } = await import('./members.ts');
+    const { joinOtherBots } = await import('./members.ts');
     const onSessionLost = (why: string) => {
       this.#epoch = -1;
       joining.onSessionLost(why);
     };
-    this.#joined = await joinMembers(this.#db, { ...joining, onSessionLost }, (fence) =>
+    this.#joined = await joinOtherBots(this.#db, { ...joining, onSessionLost }, (fence) =>
       createStore(new WriteGate(this.#kind, this.#db, async () => undefined, fence)),
     );
     return this.#joined?.membership;

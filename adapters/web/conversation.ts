@@ -4,7 +4,7 @@ import type { Card } from '../../src/core/chat/card.ts';
 import type { Actor, ChatListener, ChatPlace, MenuEntry, PostedMessage, Reply } from '../../src/core/chat/chat.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PageMessages } from './messages.ts';
-import { type CardView, render, toShortLine } from './render.ts';
+import { render, toShortLine, type WebCardView } from './render.ts';
 import type { PressBody, SayBody } from './schema.ts';
 
 /** The page needs only this much of a logger; pino fits. */
@@ -88,7 +88,7 @@ export function createPageConversation(
   };
 }
 
-type RenderCard = (card: Card) => CardView;
+type RenderCard = (card: Card) => WebCardView;
 type AddCard = (place: ChatPlace, card: Card, key: string, only?: string) => PostedMessage;
 
 function placeOf(channel: string, thread: string | undefined): ChatPlace {

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { forgetOldest } from '../../src/core/basics/forget-oldest.ts';
-import type { CardView } from './render.ts';
+import type { WebCardView } from './render.ts';
 
 /** One entry of the stream, as it is kept and as the page gets it. */
 export interface PageMessage {
@@ -20,7 +20,7 @@ export interface PageMessage {
   /** Only this person may see it. */
   readonly only?: string;
   readonly text?: string;
-  readonly card?: CardView;
+  readonly card?: WebCardView;
   /** True while a command has no answer yet. */
   readonly pending?: boolean;
   readonly edited?: boolean;

@@ -4,7 +4,7 @@ import type { Actor, ChatListener } from '../../src/core/chat/chat.ts';
 import { Failed } from '../../src/core/failure.ts';
 import type { PageContext } from './context.ts';
 import type { PageLog } from './conversation.ts';
-import { LIMITS, render, toShortLine } from './render.ts';
+import { render, toShortLine, WEB_CARD_LIMITS } from './render.ts';
 import { type PageRefusal, pageRefusal } from './responses.ts';
 import { CheckBody, CompleteBody, FlipBody, FormBody, HomeBody, PressBody, PromptBody, SayBody } from './schema.ts';
 import type { PanelPoller } from './switches.ts';
@@ -62,7 +62,7 @@ export function createPostHandlers(context: PageContext): ReadonlyMap<string, Po
       '/api/check',
       validated(CheckBody, async ({ channel, filled }, actor) => {
         const errors = await listener.check({ ...filled, actor, place: { platform: 'web', channel } });
-        const shown = Object.entries(errors).map(([name, text]) => [name, toShortLine(text, LIMITS.title)]);
+        const shown = Object.entries(errors).map(([name, text]) => [name, toShortLine(text, WEB_CARD_LIMITS.title)]);
         return { status: 200, body: { errors: Object.fromEntries(shown) } };
       }),
     ],
@@ -80,7 +80,7 @@ export function createPostHandlers(context: PageContext): ReadonlyMap<string, Po
         const choices = await listener.complete({ ...query, actor, place, limit: MAX_CHOICES });
         const shown = choices
           .slice(0, MAX_CHOICES)
-          .map(({ label, value }) => ({ label: toShortLine(label, LIMITS.title), value }));
+          .map(({ label, value }) => ({ label: toShortLine(label, WEB_CARD_LIMITS.title), value }));
         return { status: 200, body: { choices: shown } };
       }),
     ],
@@ -135,12 +135,12 @@ async function flipOnce(
 function sanitizePrompt(prompt: Awaited<ReturnType<ChatListener['prompt']>>): typeof prompt {
   if (!prompt) return undefined;
   return {
-    title: toShortLine(prompt.title, LIMITS.title),
+    title: toShortLine(prompt.title, WEB_CARD_LIMITS.title),
     note: prompt.note,
     fields: prompt.fields.map(({ label, hint, ...field }) => ({
       ...field,
-      label: toShortLine(label, LIMITS.title),
-      hint: hint === undefined ? undefined : toShortLine(hint, LIMITS.title),
+      label: toShortLine(label, WEB_CARD_LIMITS.title),
+      hint: hint === undefined ? undefined : toShortLine(hint, WEB_CARD_LIMITS.title),
     })),
   };
 }

@@ -18,7 +18,7 @@ import { moreItemsNote, truncate, visibleBlock, visibleLine } from '../../src/co
  * A card as the page draws it: every text already made visible (control, bidi and zero-width characters) and cut.
  * The page sets these texts through `textContent` only, so nothing here needs escaping.
  */
-export interface CardView {
+export interface WebCardView {
   readonly title: string;
   readonly tone: Tone;
   /** Its tone tells what may happen, and not what has. */
@@ -63,7 +63,7 @@ export interface ActionView {
  * These limits are our own: as much as a browser draws at once and a person still reads. They count characters or
  * items.
  */
-export const LIMITS = {
+export const WEB_CARD_LIMITS = {
   title: 300,
   /** For the names of facts, the heads of columns, and buttons. */
   label: 80,
@@ -79,9 +79,9 @@ export const LIMITS = {
 
 type ItemKind = Parameters<typeof moreItemsNote>[1];
 
-type CardViewDraft = { -readonly [Key in keyof CardView]: CardView[Key] };
+type CardViewDraft = { -readonly [Key in keyof WebCardView]: WebCardView[Key] };
 
-export function render(original: Card, addressOf?: (picture: Picture) => string): CardView {
+export function render(original: Card, addressOf?: (picture: Picture) => string): WebCardView {
   const card = addressOf ? original : withPictureAsText(original);
   const cuts: string[] = [];
   const takeAtMost = <T>(list: readonly T[] | undefined, limit: number, kind: ItemKind): readonly T[] => {
@@ -90,38 +90,40 @@ export function render(original: Card, addressOf?: (picture: Picture) => string)
     return all.slice(0, limit);
   };
   // The notes in `cuts` come in the order in which the parts are rendered here.
-  const lines = takeAtMost(card.lines, LIMITS.lines, 'line').map(renderText);
-  const facts = takeAtMost(card.facts, LIMITS.facts, 'fact').map(({ label, value }) => ({
-    label: toShortLine(label, LIMITS.label),
+  const lines = takeAtMost(card.lines, WEB_CARD_LIMITS.lines, 'line').map(renderText);
+  const facts = takeAtMost(card.facts, WEB_CARD_LIMITS.facts, 'fact').map(({ label, value }) => ({
+    label: toShortLine(label, WEB_CARD_LIMITS.label),
     value: renderText(value),
   }));
   const table = card.table && renderTable(card.table, takeAtMost);
   const picture = addressOf && card.picture;
   const view: CardViewDraft = {
-    title: toShortLine(card.title, LIMITS.title),
+    title: toShortLine(card.title, WEB_CARD_LIMITS.title),
     tone: card.tone,
     lines,
     facts,
     table,
-    code: takeAtMost(card.code, LIMITS.code, 'block').map((block) => truncate(visibleBlock(block), LIMITS.text)),
+    code: takeAtMost(card.code, WEB_CARD_LIMITS.code, 'block').map((block) =>
+      truncate(visibleBlock(block), WEB_CARD_LIMITS.text),
+    ),
     progress: card.progress && renderProgress(card.progress),
-    actions: takeAtMost(card.actions, LIMITS.actions, 'button').map(renderAction),
-    details: takeAtMost(card.details, LIMITS.lines, 'line').map(renderText),
-    picture: picture && { address: addressOf(picture), alt: toShortLine(picture.alt, LIMITS.text) },
-    footer: card.footer === undefined ? undefined : toShortLine(card.footer, LIMITS.text),
+    actions: takeAtMost(card.actions, WEB_CARD_LIMITS.actions, 'button').map(renderAction),
+    details: takeAtMost(card.details, WEB_CARD_LIMITS.lines, 'line').map(renderText),
+    picture: picture && { address: addressOf(picture), alt: toShortLine(picture.alt, WEB_CARD_LIMITS.text) },
+    footer: card.footer === undefined ? undefined : toShortLine(card.footer, WEB_CARD_LIMITS.text),
     cuts,
   };
   if (card.tip) view.tip = renderText(card.tip);
   if (card.wholePlan) view.isPlan = true;
   if (card.files?.length)
-    view.files = card.files.map((file) => ({ ...file, name: toShortLine(file.name, LIMITS.label) }));
+    view.files = card.files.map((file) => ({ ...file, name: toShortLine(file.name, WEB_CARD_LIMITS.label) }));
   return view;
 }
 
 /** A text that has to be cut loses its times and links, and becomes plain words. */
 function renderText(line: CardText): TextView {
   const words = visibleLine(cardTextAsString(line));
-  if (typeof line === 'string' || words.length > LIMITS.text) return truncate(words, LIMITS.text);
+  if (typeof line === 'string' || words.length > WEB_CARD_LIMITS.text) return truncate(words, WEB_CARD_LIMITS.text);
   return line.map((part) => {
     if (typeof part === 'string') return visibleLine(part);
     if (!('says' in part)) return part;
@@ -141,24 +143,26 @@ function renderTable(
   { columns, rows }: NonNullable<Card['table']>,
   takeAtMost: <T>(list: readonly T[], limit: number, kind: ItemKind) => readonly T[],
 ): TableView {
-  const heads = takeAtMost(columns, LIMITS.columns, 'column').map((column) => toShortLine(column, LIMITS.label));
-  const shownRows = takeAtMost(rows, LIMITS.rows, 'row');
+  const heads = takeAtMost(columns, WEB_CARD_LIMITS.columns, 'column').map((column) =>
+    toShortLine(column, WEB_CARD_LIMITS.label),
+  );
+  const shownRows = takeAtMost(rows, WEB_CARD_LIMITS.rows, 'row');
   const view = {
     columns: heads,
-    rows: shownRows.map((row) => heads.map((_, i) => toShortLine(row[i] ?? '', LIMITS.cell))),
+    rows: shownRows.map((row) => heads.map((_, i) => toShortLine(row[i] ?? '', WEB_CARD_LIMITS.cell))),
   };
   if (!isTableFolded({ columns: heads })) return view;
   return { ...view, rest: shownRows.map((row) => foldTableRow(heads, row.slice(0, heads.length)).rest) };
 }
 
 /** The values are clamped, so that the bar is never over-full and never divides by zero. */
-function renderProgress({ done, total, says }: NonNullable<Card['progress']>): NonNullable<CardView['progress']> {
+function renderProgress({ done, total, says }: NonNullable<Card['progress']>): NonNullable<WebCardView['progress']> {
   const whole = Number.isFinite(total) && total > 0 ? total : 1;
   const part = Number.isFinite(done) ? Math.min(Math.max(done, 0), whole) : 0;
-  return { done: part, total: whole, says: toShortLine(says, LIMITS.title) };
+  return { done: part, total: whole, says: toShortLine(says, WEB_CARD_LIMITS.title) };
 }
 
 /** A button without words is still a button that must be told apart: it shows its reference. */
 function renderAction({ ref, label, style }: CardButton): ActionView {
-  return { ref, label: toShortLine(label, LIMITS.label).trim() || ref, style: style ?? 'plain' };
+  return { ref, label: toShortLine(label, WEB_CARD_LIMITS.label).trim() || ref, style: style ?? 'plain' };
 }

@@ -1,7 +1,7 @@
 import { toMs } from '../../src/core/basics/time-units.ts';
 import type { DemoPanel } from '../../src/core/chat/chat.ts';
 import type { PageLog } from './conversation.ts';
-import { LIMITS, toShortLine } from './render.ts';
+import { toShortLine, WEB_CARD_LIMITS } from './render.ts';
 
 export interface PanelView {
   readonly title: string;
@@ -25,13 +25,13 @@ export function pollPanel(
 ): PanelPoller {
   let lastSentJson = '';
   const read = async (): Promise<PanelView> => ({
-    title: toShortLine(panel.title, LIMITS.label),
+    title: toShortLine(panel.title, WEB_CARD_LIMITS.label),
     switches: (await panel.switches()).map(({ id, label, on, hint, group }) => ({
       id,
-      label: toShortLine(label, LIMITS.label),
+      label: toShortLine(label, WEB_CARD_LIMITS.label),
       on,
-      hint: toShortLine(hint, LIMITS.title),
-      group: group === undefined ? undefined : toShortLine(group, LIMITS.label),
+      hint: toShortLine(hint, WEB_CARD_LIMITS.title),
+      group: group === undefined ? undefined : toShortLine(group, WEB_CARD_LIMITS.label),
     })),
   });
   const sendIfChanged = async () => {

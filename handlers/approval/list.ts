@@ -6,7 +6,7 @@ import type { FoundRows } from '../../src/core/store/store.ts';
 import { asCode, cardEndTime, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { requestStateText } from '../cards/requests.ts';
-import { choiceOption, defineOption, optional, wholeNumber } from '../options/index.ts';
+import { choiceOption, defineOption, optional, wholeNumberBetween } from '../options/index.ts';
 
 /** Small, because each line has a link, and Discord cuts a card at 4,096 characters. */
 const PAGE_SIZE = 15;
@@ -23,7 +23,9 @@ export const approvalList = defineCommand({
         example: 'state:waiting',
       }),
     ),
-    page: optional(defineOption({ summary: 'Which page', example: 'page:2', ...wholeNumber('a page number', 1, 999) })),
+    page: optional(
+      defineOption({ summary: 'Which page', example: 'page:2', ...wholeNumberBetween('a page number', 1, 999) }),
+    ),
   },
   action: 'approval.list',
   risk: 'read',

@@ -10,13 +10,13 @@ import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
 import { describeDangers } from '../../src/core/text/say-once.ts';
 import { requestFacts, voteLines } from '../cards/requests.ts';
 import { mayReadNotes } from '../guest/bot-notes.ts';
-import { defineOption, optional, requestIdOption, wholeNumber } from '../options/index.ts';
+import { defineOption, optional, requestIdOption, wholeNumberBetween } from '../options/index.ts';
 import { describeEffect, splitIntoCardParts } from './plan-text/effects.ts';
 
 const part = defineOption<number>({
   summary: 'Which part of a long plan; default: the first',
   example: 'part:2',
-  ...wholeNumber('the number of a part', 1, 9999),
+  ...wholeNumberBetween('the number of a part', 1, 9999),
 });
 
 /** With more beside it, Discord would cut the first part. */

@@ -3,7 +3,7 @@ import { type CheckContext, type CheckFindings, defineCheck } from '../../src/co
 import { disruptive, routine } from '../../src/core/changes/guest-actions.ts';
 import type { BackupJob, Guest } from '../../src/core/cluster/cluster.ts';
 import type { NodePreference } from '../../src/core/ha/ha.ts';
-import { ANY_NODE } from '../../src/core/ha/survival.ts';
+import { NO_NODE_PREFERENCE } from '../../src/core/ha/survival.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { listAtMost } from '../../src/core/text/format.ts';
@@ -106,7 +106,7 @@ async function relocationsByHa(changes: readonly HaChange[], context: CheckConte
   const { everything } = context;
   const [setup, guests, nodes] = await Promise.all([everything.haSetup(), everything.guests(), everything.nodes()]);
   const [before, after] = [preferencesAfter(setup, []), preferencesAfter(setup, changes)];
-  const namesIn = (home: NodePreference = ANY_NODE) =>
+  const namesIn = (home: NodePreference = NO_NODE_PREFERENCE) =>
     (home.nodes.length > 0 ? home.nodes : nodes).map(({ name }) => name);
   const haChangesOfPlan = context.changes.filter((change) => change.kind === 'ha');
   const haChangeFor = (vmid: number) => haChangesOfPlan.find((haChange) => haChange.vmid === vmid)?.how;

@@ -1,6 +1,6 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { haAllowsNode } from '../../src/core/ha/ha-moves.ts';
-import { ANY_NODE } from '../../src/core/ha/survival.ts';
+import { NO_NODE_PREFERENCE } from '../../src/core/ha/survival.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { backupsLostBy, jobsAfterMove, type Pruning, predictLostBackups } from '../backup/losses/lost-backups.ts';
@@ -28,9 +28,9 @@ export const failoverPrunesCheck = defineCheck({
     const haChanges = context.changes.filter((change) => change.kind === 'ha');
     const leavingHa = haChanges.filter(({ how }) => how === 'remove').map(({ vmid }) => vmid);
     const jobsAfterFailover = guests.flatMap((guest) => {
-      const home = after.get(guest.vmid) ?? ANY_NODE;
+      const home = after.get(guest.vmid) ?? NO_NODE_PREFERENCE;
       const isNamed = changes.some((change) => change.kind === 'ha' && change.vmid === guest.vmid);
-      const isChanged = isNamed || !isSamePreference(before.get(guest.vmid) ?? ANY_NODE, home);
+      const isChanged = isNamed || !isSamePreference(before.get(guest.vmid) ?? NO_NODE_PREFERENCE, home);
       if (!isChanged || leavingHa.includes(guest.vmid)) return [];
       const possibleNodes = nodes.filter(({ name }) => haAllowsNode(home, name));
       return possibleNodes.map(({ name }) => jobsAfterMove(name, guest, jobs.value));

@@ -5,7 +5,7 @@ import type { CardText } from '../../src/core/chat/card.ts';
 import type { GuestDetail } from '../../src/core/cluster/cluster.ts';
 import { throwRefusal } from '../../src/core/failure.ts';
 import { haSid, type NodePreference } from '../../src/core/ha/ha.ts';
-import { ANY_NODE, type Lack, mayHaveOldDisks, STARTS_WITH_OLD_DATA } from '../../src/core/ha/survival.ts';
+import { type Lack, mayHaveOldDisks, NO_NODE_PREFERENCE, STARTS_WITH_OLD_DATA } from '../../src/core/ha/survival.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { allInSlices } from '../../src/core/waiting/slices.ts';
@@ -55,7 +55,7 @@ export const haCanStartCheck = defineCheck({
       return (
         (lastChange !== undefined &&
           (!setsNoHaState(lastChange) || (lastChange.failback === true && !isReplicatedFirst))) ||
-        !isSamePreference(before.get(guest.vmid) ?? ANY_NODE, after.get(guest.vmid) ?? ANY_NODE)
+        !isSamePreference(before.get(guest.vmid) ?? NO_NODE_PREFERENCE, after.get(guest.vmid) ?? NO_NODE_PREFERENCE)
       );
     });
     const losingFailover = concerned.filter(
@@ -67,7 +67,7 @@ export const haCanStartCheck = defineCheck({
     const risks = await allInSlices(concerned, async (listed) => {
       const [guest, facts] = await readGuestWithFailoverFacts(listed, everything);
       if (haChanges.some(({ vmid, how }) => vmid === guest.vmid && how === 'add')) assertCanRunElsewhere(guest, facts);
-      const ofGuest = [...failoverDangers(guest, after.get(guest.vmid) ?? ANY_NODE, facts)];
+      const ofGuest = [...failoverDangers(guest, after.get(guest.vmid) ?? NO_NODE_PREFERENCE, facts)];
       if (losingFailover.includes(listed))
         ofGuest.push({
           code: 'ha-one-node',
@@ -80,7 +80,7 @@ export const haCanStartCheck = defineCheck({
   },
 });
 
-const allowsOneNode = ({ nodes, strict }: NodePreference = ANY_NODE): boolean => strict && nodes.length === 1;
+const allowsOneNode = ({ nodes, strict }: NodePreference = NO_NODE_PREFERENCE): boolean => strict && nodes.length === 1;
 
 /** Under HA a guest that can run on no other node only gains the dangers of fencing. */
 function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts): void {

@@ -5,7 +5,7 @@ import { throwRefusal } from '../../src/core/failure.ts';
 import { haSid } from '../../src/core/ha/ha.ts';
 import { haMovesBecause, haMoveTo, readHaView, withHaService, withHaSettings } from '../../src/core/ha/ha-moves.ts';
 import { otherNodeOfJob } from '../../src/core/ha/old-copies.ts';
-import { ANY_NODE } from '../../src/core/ha/survival.ts';
+import { NO_NODE_PREFERENCE } from '../../src/core/ha/survival.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { isSamePreference } from '../ha/survival/ha-forecast.ts';
 import { preferencesAfter } from './changes/ha-preferences.ts';
@@ -95,8 +95,8 @@ async function attractsGuests(node: string, changes: readonly NodeBoundChange[],
   return guests.some((guest) => {
     const { vmid } = guest;
     const own = ofGuests.filter((change) => change.vmid === vmid);
-    const { nodes, strict } = after.get(vmid) ?? ANY_NODE;
-    const hasNewNodes = !isSamePreference(before.get(vmid) ?? ANY_NODE, { nodes, strict });
+    const { nodes, strict } = after.get(vmid) ?? NO_NODE_PREFERENCE;
+    const hasNewNodes = !isSamePreference(before.get(vmid) ?? NO_NODE_PREFERENCE, { nodes, strict });
     if (own.some(({ how }) => how === 'remove') || (own.length === 0 && !hasNewNodes)) return false;
     // A better third node is no protection, since it may be away when HA chooses.
     const present = { ...ha, available: [guest.node] };

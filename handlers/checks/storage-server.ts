@@ -1,7 +1,7 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest, GuestDetail } from '../../src/core/cluster/cluster.ts';
 import { hasDiskOn, isHostOf, readStorageServers, type StorageServer } from '../../src/core/cluster/storage-servers.ts';
-import { askGuestAgent } from '../../src/core/cluster/vm-addresses.ts';
+import { askAgentForAddresses } from '../../src/core/cluster/vm-addresses.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { capitalize } from '../../src/core/text/format.ts';
@@ -137,7 +137,8 @@ export async function findServedStorages(
   if (others.length === 0) return { guest, served: [] };
   const { ips } = await readAllAddresses(guest, context.everything);
   // Around a freeze, the guard of the client keeps this question from the agent.
-  const reported = ips.length === 0 && guest.status === 'running' ? await askGuestAgent(guest, context) : undefined;
+  const reported =
+    ips.length === 0 && guest.status === 'running' ? await askAgentForAddresses(guest, context) : undefined;
   if (reported && 'value' in reported) ips.push(...reported.value);
   const served = others.filter(([, host]) => isHostOf(host, guest.name, ips));
   if (!reported?.agent || served.length > 0) return { guest, served };

@@ -1,6 +1,6 @@
 import { toMs } from '../../src/core/basics/time-units.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
-import { askGuestAgent } from '../../src/core/cluster/vm-addresses.ts';
+import { askAgentForAddresses } from '../../src/core/cluster/vm-addresses.ts';
 import type { AddressHolders, CommandOption, ReadContext } from '../../src/core/commands/command.ts';
 import { canonicalIp } from '../../src/core/network/ip-addresses.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
@@ -56,5 +56,5 @@ async function hasAddress(guest: Guest, address: string, sources: Sources): Prom
   if (ips.includes(address)) return true;
   if (guest.status === 'stopped') return false;
   if (guest.type === 'lxc') return isWhole ? false : undefined;
-  return answerOf(await askGuestAgent(detail, sources))?.includes(address);
+  return answerOf(await askAgentForAddresses(detail, sources))?.includes(address);
 }

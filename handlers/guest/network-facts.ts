@@ -1,6 +1,6 @@
 import type { CardFact, Fact } from '../../src/core/chat/card.ts';
 import type { ClusterReader, GuestDetail, NetworkCard } from '../../src/core/cluster/cluster.ts';
-import { type AgentAddresses, askGuestAgent } from '../../src/core/cluster/vm-addresses.ts';
+import { type AgentAddresses, askAgentForAddresses } from '../../src/core/cluster/vm-addresses.ts';
 import type { ReadContext } from '../../src/core/commands/command.ts';
 import { canonicalIp } from '../../src/core/network/ip-addresses.ts';
 import { untyped } from '../../src/core/text/card-text.ts';
@@ -33,7 +33,7 @@ export async function readReportedAddresses(
   sources: Pick<ReadContext, 'reader' | 'nodes'>,
 ): Promise<AgentAddresses | undefined> {
   if (guest?.type !== 'qemu' || guest.status !== 'running' || guest.networks.length === 0) return undefined;
-  return askGuestAgent(guest, sources);
+  return askAgentForAddresses(guest, sources);
 }
 
 export function agentAddressFacts(guest: GuestDetail, reported: AgentAddresses | undefined): readonly CardFact[] {

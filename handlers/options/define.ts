@@ -141,7 +141,7 @@ export function checkTimeText(text: string, side: 'past' | 'future'): OptionRead
 }
 
 /** Makes an option take a whole number. `expected` completes "is not …" in the message. */
-export function wholeNumber(expected: string, min: number, max: number): Pick<Spec<number>, 'range' | 'read'> {
+export function wholeNumberBetween(expected: string, min: number, max: number): Pick<Spec<number>, 'range' | 'read'> {
   const read = (text: string): OptionReading<number> => {
     if (!/^\d{1,12}$/.test(text)) return { problem: `${quoteTyped(text)} is not ${expected}` };
     const value = Number(text);

@@ -7,7 +7,7 @@ import {
   patternReader,
   quoteTyped,
   sizeReader,
-  wholeNumber,
+  wholeNumberBetween,
   YES_WORDS,
 } from './define.ts';
 
@@ -34,14 +34,14 @@ export const hostnameOption = defineOption({
 export const newVmidOption = defineOption({
   summary: 'Number of the new container; default: the next free one',
   example: 'vmid:112',
-  ...wholeNumber('a vmid', 100, 999_999_999),
+  ...wholeNumberBetween('a vmid', 100, 999_999_999),
 });
 
 /** A person who types the vmid once more is stopped at a mistake before there is a plan. */
 export const confirmOption = defineOption({
   summary: 'The number again, as confirmation; otherwise the card asks for it',
   example: 'confirm:…',
-  ...wholeNumber('a vmid', 100, 999_999_999),
+  ...wholeNumberBetween('a vmid', 100, 999_999_999),
 });
 
 export const templateOption = defineOption<string>({
@@ -76,7 +76,7 @@ export const memoryOption = defineOption({
 export const coresOption = defineOption({
   summary: 'Processor cores',
   example: 'cores:2',
-  ...wholeNumber('a number of cores', 1, 512),
+  ...wholeNumberBetween('a number of cores', 1, 512),
 });
 
 /** The value is false for no replication, true for the configured target, or the name of a target. */

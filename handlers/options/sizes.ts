@@ -1,11 +1,11 @@
 import type { DiskSize } from '../../src/core/cluster/guest-settings.ts';
 import { readSize } from '../../src/core/text/read-size.ts';
-import { defineOption, quoteTyped, sizeReader, wholeNumber } from './define.ts';
+import { defineOption, quoteTyped, sizeReader, wholeNumberBetween } from './define.ts';
 
 export const newCoresOption = defineOption({
   summary: 'Processor cores; of a VM with several sockets, for each of them',
   example: 'cores:4',
-  ...wholeNumber('a number of cores', 1, 512),
+  ...wholeNumberBetween('a number of cores', 1, 512),
 });
 
 /** The value is in MiB. */

@@ -1,6 +1,6 @@
 import { domainToASCII } from 'node:url';
 import { parseIpAddress } from '../../src/core/network/ip-addresses.ts';
-import { defineOption, type OptionReading, quoteTyped, wholeNumber } from './define.ts';
+import { defineOption, type OptionReading, quoteTyped, wholeNumberBetween } from './define.ts';
 import { readGuest } from './guests.ts';
 
 const DOMAIN = /^(?=.{4,253}$)([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+(?=[a-z])[a-z0-9-]{0,62}[a-z0-9]$/;
@@ -108,5 +108,5 @@ export const siteTemplateOption = defineOption({
 export const portOption = defineOption({
   summary: 'Port that the web site has in its guest, or at its address',
   example: 'port:8080',
-  ...wholeNumber('a port', 1, 65_535),
+  ...wholeNumberBetween('a port', 1, 65_535),
 });

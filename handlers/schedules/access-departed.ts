@@ -13,7 +13,7 @@ import { otherPlacesOfKeys } from '../ssh/grants/known-findings.ts';
 import { pauseSchema } from '../ssh/grants/memories.ts';
 import { readHeldAccess } from '../ssh/grants/plan-revoke.ts';
 import { nextPause, personNames, requestClosing, whyClosingFailed } from './access/closing.ts';
-import { grantsToEnd, hasLeftLongAgo, isTryDue } from './access/leavers.ts';
+import { grantsToEnd, hasLeftLongAgo, isRemovalDue } from './access/leavers.ts';
 
 const NAME = 'access-departed';
 
@@ -97,7 +97,7 @@ async function endGrants(grants: readonly Grant[], leaver: Leaver, context: Sche
     const key = `${grant.vmid}/${context.isReadOnly}`;
     const last = before[key];
     if (last) leaver.tries[key] = last;
-    if (!isTryDue(last, open, now)) continue;
+    if (!isRemovalDue(last, open, now)) continue;
     const label = `${kindAndVmid(grant)} ${grant.guest}`;
     const failure = last?.request && (await whyClosingFailed([last.request], last.last, context));
     const { request, refused = failure } = await requestClosing(grant, { locks: true }, context);

@@ -11,7 +11,7 @@ import {
   notCheckedCard,
   readSystemStatuses,
   type SystemStatus,
-  statusLine,
+  systemStatusLine,
 } from './status/grades.ts';
 import { SYSTEM_DESCRIPTIONS } from './status/names.ts';
 
@@ -38,7 +38,7 @@ export const systemList = defineCommand({
       monitoring?.ignored.includes(name) ? 'Ignored' : 'Not found',
     );
     const { open, keepOff, expected } = await readOpenAlerts(alerts, [reader.name], { cluster: reader.name });
-    const lines = [...all.map(statusLine), ...keepOff.map((order) => keepOffText(order)), ...expected];
+    const lines = [...all.map(systemStatusLine), ...keepOff.map((order) => keepOffText(order)), ...expected];
     const gaps = open.filter(isMonitoringGap);
     for (const gap of gaps) lines.push((await alerts.card(withoutAges(gap))).title);
     const isOnlyGap = gaps.length > 0 && !all.some(({ grade }) => needsAttention(grade));

@@ -20,7 +20,7 @@ import type { Store } from '../core/store/store.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
 import { capitalize } from '../core/text/format.ts';
 import { guestPart, joinText } from '../core/text/parts.ts';
-import { type Membership, readSeen, type Seen } from './departures.ts';
+import { type ChatMembership, readSeen, type SeenInChat } from './departures.ts';
 import type { People } from './people.ts';
 
 interface DepartureParts {
@@ -33,7 +33,7 @@ interface DepartureParts {
   readonly store?: Pick<Store, 'request' | 'requests' | 'setting'>;
   readonly clock: Pick<Clock, 'now'>;
   /** It gets the answers about everybody for whom all chats have answered. */
-  readonly onAnswers?: (answers: readonly Membership[]) => Promise<void>;
+  readonly onAnswers?: (answers: readonly ChatMembership[]) => Promise<void>;
 }
 
 const queuedSchema = z.object({ kind: z.string(), grant: grantSchema });
@@ -74,7 +74,7 @@ interface Examined extends ChatAnswers {
 }
 
 /** The end of their grants leaves their sessions, and keys that they put elsewhere. Only `person remove` searches for those. */
-async function stillNeedsRemoval(id: string, seen: Seen | undefined, { people, store }: DepartureParts) {
+async function stillNeedsRemoval(id: string, seen: SeenInChat | undefined, { people, store }: DepartureParts) {
   if (!seen?.needsRemoval || people.removed.has(id)) return false;
   const removals = await store?.requests({ commands: ['person remove'], states: ['done'], endedSince: seen.leftAt });
   return !removals?.some(({ plan }) => plan.target.id === id);
@@ -82,7 +82,7 @@ async function stillNeedsRemoval(id: string, seen: Seen | undefined, { people, s
 
 async function examinePerson(
   { id, grants, vms, needsRemoval, left, failure }: Examined,
-  seen: Seen | undefined,
+  seen: SeenInChat | undefined,
   parts: DepartureParts,
 ): Promise<DoctorFinding> {
   const { chats, config, people } = parts;
@@ -175,7 +175,7 @@ async function wasRemovedWholly(id: string, { kept, store }: DepartureParts): Pr
 interface ChatAnswers {
   readonly left: readonly Platform[];
   readonly failure: PlainFailure | undefined;
-  readonly membership?: Membership;
+  readonly membership?: ChatMembership;
 }
 
 async function askChats(id: string, { chats, people }: DepartureParts): Promise<ChatAnswers> {

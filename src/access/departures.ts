@@ -10,7 +10,7 @@ import type { Store } from '../core/store/store.ts';
  */
 
 /** What all chats have just said about a person. A failed look-up gives none. */
-export interface Membership {
+export interface ChatMembership {
   readonly person: string;
   /** The accounts that were asked about. They change with an edit of the config. */
   readonly accounts: string;
@@ -19,7 +19,7 @@ export interface Membership {
   readonly needsRemoval?: boolean;
 }
 
-export interface Seen {
+export interface SeenInChat {
   readonly accounts: string;
   /** When these accounts were first found gone. */
   readonly leftAt?: number;
@@ -33,16 +33,16 @@ const SETTING = 'memberships';
 const AT_ONCE_MS = toMs(2 * HOUR);
 
 export const readSeen = async (store: Pick<Store, 'setting'>) =>
-  (await readJsonSetting<Record<string, Seen>>(store, SETTING)) ?? {};
+  (await readJsonSetting<Record<string, SeenInChat>>(store, SETTING)) ?? {};
 
 export async function noteMemberships(
   store: Pick<Store, 'setting' | 'saveSetting'>,
-  answers: readonly Membership[],
+  answers: readonly ChatMembership[],
   now: number,
 ): Promise<void> {
   const before = await readSeen(store);
   const seen = new Map(Object.entries(before));
-  const leavers: Membership[] = [];
+  const leavers: ChatMembership[] = [];
   for (const answer of answers) {
     const { person, accounts, hasLeft } = answer;
     const known = seen.get(person);

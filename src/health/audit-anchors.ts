@@ -17,7 +17,7 @@ import { asCode, cardText } from '../core/text/card-text.ts';
 import { describeFileError } from '../core/text/file-problem.ts';
 import type { Notices } from '../messages/notices.ts';
 import type { Outbox } from '../messages/outbox.ts';
-import { placeOfSetting } from '../messages/places.ts';
+import { placeOfChannelSetting } from '../messages/places.ts';
 
 /** Anchors say outside the store where the audit ends, so that nobody can remove its last records unnoticed. */
 
@@ -60,7 +60,7 @@ export class AuditAnchors {
     const targets: Target[] = [];
     if (this.#file) targets.push(this.#file);
     if (anchor.webhook) targets.push(webhookTarget(anchor.webhook));
-    if (anchor.chat) targets.push(chatTarget(placeOfSetting(anchor.chat), parts.outbox));
+    if (anchor.chat) targets.push(chatTarget(placeOfChannelSetting(anchor.chat), parts.outbox));
     this.#targets = targets;
   }
 

@@ -6,7 +6,7 @@ import { plainFailure } from '../core/failure.ts';
 import type { DoctorFinding } from '../core/site/doctor-finding.ts';
 import type { DeliveryFailures } from '../messages/delivery-failures.ts';
 import { substitutesOf } from '../messages/pick-other-channel.ts';
-import { alertPlaces, channelPlace, isDirectMessage, placeKey, placeOfSetting } from '../messages/places.ts';
+import { alertPlaces, channelPlace, isDirectMessage, placeKey, placeOfChannelSetting } from '../messages/places.ts';
 
 export interface ChatHealthParts extends Pick<BasicParts, 'config' | 'chats' | 'clock'> {
   readonly failures: Pick<DeliveryFailures, 'blockedAt' | 'refusalAt' | 'hasGivenUpAt'>;
@@ -62,14 +62,14 @@ export class ChatHealth {
   #placesOf(cluster: string): readonly ChatPlace[] {
     const { config } = this.#parts;
     const { channels = [], approvals } = config.clusters[cluster] ?? {};
-    const shownIn = approvals?.shownIn?.map(placeOfSetting) ?? [];
+    const shownIn = approvals?.shownIn?.map(placeOfChannelSetting) ?? [];
     return [...alertPlaces(config, cluster), ...channels.map((channel) => channelPlace(channel, config)), ...shownIn];
   }
 
   #placesOn({ platform }: Chat): readonly ChatPlace[] {
     const { audit, clusters } = this.#parts.config;
     const places = Object.keys(clusters).flatMap((cluster) => this.#placesOf(cluster));
-    if (audit.anchor.chat) places.push(placeOfSetting(audit.anchor.chat));
+    if (audit.anchor.chat) places.push(placeOfChannelSetting(audit.anchor.chat));
     const channels = new Set(places.filter((place) => place.platform === platform).map(({ channel }) => channel));
     return [...channels].map((channel) => ({ platform, channel }));
   }

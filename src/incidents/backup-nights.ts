@@ -1,7 +1,7 @@
 import { DateTime } from 'luxon';
 import { z } from 'zod';
 import type { News } from '../core/alerts/news.ts';
-import { hasTrait } from '../core/alerts/news-kinds.ts';
+import { kindHasTrait } from '../core/alerts/news-kinds.ts';
 import {
   advanceToNight,
   type BackupNights,
@@ -32,7 +32,7 @@ export class BackupNightRecorder {
   }
 
   async recordRuns(cluster: string, news: readonly News[], at: number): Promise<void> {
-    const runs = news.filter(({ kind }) => hasTrait(kind, 'goodRun') || hasTrait(kind, 'failedRun'));
+    const runs = news.filter(({ kind }) => kindHasTrait(kind, 'goodRun') || kindHasTrait(kind, 'failedRun'));
     const results: NightResult[] = [];
     for await (const run of eachInSlices(runs)) {
       const runSeconds = run.startedAt ?? run.endedAt ?? run.at;

@@ -1,6 +1,6 @@
 import type { Incident } from '../core/alerts/incident.ts';
 import { type KeepOffOrder, NO_ORDERS, type NodeOrders } from '../core/alerts/keep-off.ts';
-import { hasTrait, isKind } from '../core/alerts/news-kinds.ts';
+import { isKind, kindHasTrait } from '../core/alerts/news-kinds.ts';
 import { judgeRejoin } from '../core/ha/rejoin.ts';
 import type { Store } from '../core/store/store.ts';
 import { copiesOfAlert, nodeUpSince } from './failover/alert-copies.ts';
@@ -93,13 +93,13 @@ export const bearsOnResults = ({ key, kind }: Incident): boolean =>
   nodeOfAlertKey(key) !== undefined || isKind(kind, 'guest-beside-copy', 'unfinished-receive');
 
 const hasGuestsElsewhere = ({ news }: Incident): boolean =>
-  news.some(({ kind, facts }) => hasTrait(kind, 'failover') || facts?.rescue || facts?.recovered);
+  news.some(({ kind, facts }) => kindHasTrait(kind, 'failover') || facts?.rescue || facts?.recovered);
 
 /** A failover that was found afterwards has no news about the node itself, which is up by then. */
 export const isOfAbsentNode = (incident: Incident): boolean =>
   nodeOfAlertKey(incident.key) !== undefined &&
-  incident.news.some(({ kind }) => hasTrait(kind, 'nodeAway')) &&
+  incident.news.some(({ kind }) => kindHasTrait(kind, 'nodeAway')) &&
   nodeUpSince(incident) === undefined;
 
 const isAboutToLoseChanges = ({ news }: Incident): boolean =>
-  news.findLast(({ kind }) => hasTrait(kind, 'nodeAway'))?.facts?.soonOff === true;
+  news.findLast(({ kind }) => kindHasTrait(kind, 'nodeAway'))?.facts?.soonOff === true;

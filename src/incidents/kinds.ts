@@ -1,7 +1,7 @@
 import { ALERT_KEYS } from '../core/alerts/alert-keys.ts';
 import type { Incident } from '../core/alerts/incident.ts';
 import type { News, NewsKind, Severity } from '../core/alerts/news.ts';
-import { hasTrait, kindInfo } from '../core/alerts/news-kinds.ts';
+import { kindHasTrait, kindInfo } from '../core/alerts/news-kinds.ts';
 import { severityRank } from '../core/alerts/severity.ts';
 import { MINUTE, toMs, toSeconds } from '../core/basics/time-units.ts';
 
@@ -11,7 +11,7 @@ export const hasSeverityAtLeast = (severity: Severity, minimum: Severity): boole
   severityRank(severity) >= severityRank(minimum);
 
 /** Such news appear in the daily report even when they belong to an open incident. */
-export const isForDailyReport = ({ kind, phase }: News): boolean => phase === 'note' || hasTrait(kind, 'daily');
+export const isForDailyReport = ({ kind, phase }: News): boolean => phase === 'note' || kindHasTrait(kind, 'daily');
 
 /** Such news never open an incident, but they may be a line of one that is open. */
 export const neverOpensIncident = (news: News): boolean => isForDailyReport(news) || news.severity === 'info';
@@ -21,7 +21,7 @@ export const groupOfKind = (kind: NewsKind) => kindInfo(kind).group;
 /** Returns the node whose outage an alert is about. News of many kinds join that alert, so only its key tells. */
 export const nodeOfAlertKey = (key: string): string | undefined => ALERT_KEYS.node.read(key)?.node;
 
-export const isFailedBackup = (kind: NewsKind): boolean => hasTrait(kind, 'failedRun');
+export const isFailedBackup = (kind: NewsKind): boolean => kindHasTrait(kind, 'failedRun');
 
 /** The first check does not wait for answers over SSH, so they may come this much later. */
 const FIRST_CHECK_MARGIN_MS = toMs(5);
@@ -41,7 +41,7 @@ export function predatesMonitoring(news: News, start: MonitoringStart): boolean 
   // Data that are stalled must wake somebody, however long ago that began.
   if (news.facts?.nature === 'data' && news.severity === 'critical') return false;
   if (news.facts?.isFromBefore) return true;
-  if (hasTrait(news.kind, 'lasting')) return !beganAfterFirstCheck(news, start);
+  if (kindHasTrait(news.kind, 'lasting')) return !beganAfterFirstCheck(news, start);
   // Proxmox counts whole seconds, so what ended in the same second may have ended after the start.
   const since = Math.floor(toSeconds(start.since));
   if (news.endedAt !== undefined) return news.endedAt < since;
@@ -55,9 +55,9 @@ function beganAfterFirstCheck(news: News, { looked }: MonitoringStart): boolean 
   if (kind === 'guest-down' && guest && incident === `guest/${guest.vmid}`) return true;
   const beganAt = startedAt ?? at;
   if (looked === undefined || beganAt === undefined) return false;
-  return hasTrait(kind, 'seenAtOnce') && toMs(beganAt) > looked + FIRST_CHECK_MARGIN_MS;
+  return kindHasTrait(kind, 'seenAtOnce') && toMs(beganAt) > looked + FIRST_CHECK_MARGIN_MS;
 }
 
 /** A disk's errors are no one-off event, and neither are guests that stay down after an outage: their end is reported. */
 export const isOneOffEvent = ({ news }: Pick<Incident, 'news'>): boolean =>
-  news.every(({ kind, facts }) => hasTrait(kind, 'oneOff') && facts?.disk === undefined && !facts?.stillDown);
+  news.every(({ kind, facts }) => kindHasTrait(kind, 'oneOff') && facts?.disk === undefined && !facts?.stillDown);

@@ -5,11 +5,11 @@ import { formatClockTime, formatDuration, listAtMost } from '../core/text/format
 import { noticeMessageKey } from '../messages/keys.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import { noticePlaces, placeKey } from '../messages/places.ts';
-import type { MonitoringGap } from '../runs/bot-downtime.ts';
+import type { GapInMonitoring } from '../runs/bot-downtime.ts';
 
 /** Says that the bot was away. Each channel gets one card, which names the monitored clusters that post there. */
 export async function postMonitoringGap(
-  gap: MonitoringGap | undefined,
+  gap: GapInMonitoring | undefined,
   config: Config,
   outbox: Pick<Outbox, 'show'>,
 ): Promise<void> {
@@ -31,7 +31,7 @@ export async function postMonitoringGap(
 
 export function monitoringGapCard(
   clusters: readonly string[],
-  { from, until, cause, isStoreUnchecked }: MonitoringGap,
+  { from, until, cause, isStoreUnchecked }: GapInMonitoring,
   zone: string,
 ): Card {
   const began = formatClockTime(toSeconds(from), zone, until);

@@ -1,7 +1,7 @@
 import type { Incident } from '../core/alerts/incident.ts';
 import { openMembers } from '../core/alerts/members.ts';
 import type { News } from '../core/alerts/news.ts';
-import { hasTrait } from '../core/alerts/news-kinds.ts';
+import { kindHasTrait } from '../core/alerts/news-kinds.ts';
 import { DAY, MINUTE, toMs } from '../core/basics/time-units.ts';
 import { isOfAbsentNode } from './keep-off-orders.ts';
 import { hasSeverityAtLeast, nodeOfAlertKey } from './kinds.ts';
@@ -26,7 +26,7 @@ export function maySeemToEnd(outage: Incident, { key, openedAt, resolvedAt }: In
 
 /** The card of the outage itself advises lowering the votes, which is safe unless the missing node still runs. */
 function isConsequence({ severity, facts, parts, advice, node }: News, outage: Incident | undefined): boolean {
-  const isCutOff = outage?.news.findLast(({ kind }) => hasTrait(kind, 'nodeAway'))?.facts?.state === 'cut off';
+  const isCutOff = outage?.news.findLast(({ kind }) => kindHasTrait(kind, 'nodeAway'))?.facts?.state === 'cut off';
   if (facts?.lowered) return parts?.length === 1 && !isCutOff;
   const isOfThatNode = node !== undefined && (!outage || node === nodeOfAlertKey(outage.key));
   return severity === 'warning' && advice?.id === 'bring-back-nodes' && isOfThatNode;

@@ -1,6 +1,6 @@
 import type { Incident } from '../core/alerts/incident.ts';
 import type { News } from '../core/alerts/news.ts';
-import { hasTrait, isKind } from '../core/alerts/news-kinds.ts';
+import { isKind, kindHasTrait } from '../core/alerts/news-kinds.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { NodeOutage } from '../core/commands/command.ts';
 import type { LostNode } from '../core/commands/schedule.ts';
@@ -28,7 +28,7 @@ export function findLostNodes(open: readonly Incident[], now: number): LostNode[
   return open.flatMap((alert) => {
     const node = nodeOfAlertKey(alert.key);
     if (!node || now - alert.changedAt > FAILOVER_WITHIN_MS) return [];
-    const isLost = alert.news.findLast(({ kind }) => hasTrait(kind, 'nodeAway'))?.kind === 'node-lost';
+    const isLost = alert.news.findLast(({ kind }) => kindHasTrait(kind, 'nodeAway'))?.kind === 'node-lost';
     const aliveAt = lastOutageOfNode(alert.news)?.aliveAt;
     return isLost && aliveAt !== undefined ? { node, aliveAt, alert } : [];
   });
@@ -36,6 +36,6 @@ export function findLostNodes(open: readonly Incident[], now: number): LostNode[
 
 /** Returns the times at which the node was certainly up, in epoch seconds. */
 function signsOfLife({ kind, startedAt, endedAt, facts }: News): readonly number[] {
-  if (!hasTrait(kind, 'nodeAway') && !isKind(kind, 'node-back', 'node-unreachable-brief')) return [];
+  if (!kindHasTrait(kind, 'nodeAway') && !isKind(kind, 'node-back', 'node-unreachable-brief')) return [];
   return [startedAt, endedAt, facts?.up, facts?.ranUntil].filter((time) => typeof time === 'number');
 }

@@ -7,7 +7,7 @@ import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import type { ChatService, Platform } from '../core/chat/platforms.ts';
 import type { GuestType } from '../core/cluster/guests.ts';
-import { coversAllGuests, coversGuest, noticePlaces, placeKey, placeOfSetting } from '../messages/places.ts';
+import { coversAllGuests, coversGuest, noticePlaces, placeKey, placeOfChannelSetting } from '../messages/places.ts';
 import { hasSeverityAtLeast } from './kinds.ts';
 import type { QuietHours } from './quiet-hours.ts';
 
@@ -50,7 +50,17 @@ export function clusterAlertRoutes(
   if (alerts.length === 0) return noticePlaces(config, cluster).map((place) => ({ place, ...DEFAULT_RULES }));
   return alerts.map((alert) => {
     const { severity, kinds, tags, pools, mentions, mentionAdmins, quiet, digest } = alert;
-    return { place: placeOfSetting(alert), severity, kinds, tags, pools, mentions, mentionAdmins, digest, quiet };
+    return {
+      place: placeOfChannelSetting(alert),
+      severity,
+      kinds,
+      tags,
+      pools,
+      mentions,
+      mentionAdmins,
+      digest,
+      quiet,
+    };
   });
 }
 

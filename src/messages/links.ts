@@ -4,7 +4,7 @@ import type { Chat, ChatPlace, PostedMessage } from '../core/chat/chat.ts';
 import { PLATFORMS } from '../core/chat/platforms.ts';
 import type { Store } from '../core/store/store.ts';
 import { alertCardKey, allRequestCardKeys } from './keys.ts';
-import { isDirectMessage, noticePlaces, placeKey, placeOfSetting } from './places.ts';
+import { isDirectMessage, noticePlaces, placeKey, placeOfChannelSetting } from './places.ts';
 
 /** A card can link to an alert or a request. This file finds the address of the message that shows it. */
 
@@ -40,7 +40,7 @@ async function messageKeysOf(to: CardLink['to'], { config, store }: LinkParts): 
     const incident = await store.incident(to.alert);
     const cluster = incident?.cluster ?? '';
     const { alerts = [] } = config.clusters[cluster] ?? {};
-    const channels = alerts.length > 0 ? alerts.map(placeOfSetting) : noticePlaces(config, cluster);
+    const channels = alerts.length > 0 ? alerts.map(placeOfChannelSetting) : noticePlaces(config, cluster);
     return channels.map((place) => alertCardKey(incident ?? { id: to.alert }, place));
   }
   const request = await store.request(to.request);

@@ -3,7 +3,7 @@ import type { Chat, ChatPlace } from '../core/chat/chat.ts';
 import { Failed, isLastingRefusal } from '../core/failure.ts';
 import type { OutboxMessage, Store } from '../core/store/store.ts';
 import { isAlertMessageKey, isNoticeMessageKey, isReminderKey, requestOfNoticeKey } from './keys.ts';
-import { alertPlaces, coversAllGuests, escalationPlaces, placeKey, placeOfSetting } from './places.ts';
+import { alertPlaces, coversAllGuests, escalationPlaces, placeKey, placeOfChannelSetting } from './places.ts';
 
 export interface Fallback {
   readonly place: ChatPlace;
@@ -23,11 +23,13 @@ export type FindFallback = (
  */
 export function substitutesOf(config: Pick<Config, 'clusters'>, failing: ChatPlace): readonly ChatPlace[] {
   const isFailing = (place: ChatPlace) => placeKey(place) === placeKey(failing);
-  const clusters = Object.values(config.clusters).filter(({ alerts }) => alerts.map(placeOfSetting).some(isFailing));
-  const places = clusters[0]?.alerts.map(placeOfSetting) ?? [];
+  const clusters = Object.values(config.clusters).filter(({ alerts }) =>
+    alerts.map(placeOfChannelSetting).some(isFailing),
+  );
+  const places = clusters[0]?.alerts.map(placeOfChannelSetting) ?? [];
   const seesAll = (place: ChatPlace) =>
     clusters.every(({ alerts }) =>
-      alerts.some((rule) => placeKey(placeOfSetting(rule)) === placeKey(place) && coversAllGuests(rule)),
+      alerts.some((rule) => placeKey(placeOfChannelSetting(rule)) === placeKey(place) && coversAllGuests(rule)),
     );
   return [
     ...places.filter(({ platform }) => platform !== failing.platform),

@@ -31,7 +31,7 @@ export function noticePlaces(
   const { alerts = [], channels = [] } = config.clusters[cluster] ?? {};
   if (alerts.length === 0) return channels.slice(0, 1).map((channel) => channelPlace(channel, config));
   const unfiltered = alerts.filter(({ kinds, tags, pools }) => kinds.length + tags.length + pools.length === 0);
-  const places = (unfiltered.length > 0 ? unfiltered : alerts.filter(fits)).map(placeOfSetting);
+  const places = (unfiltered.length > 0 ? unfiltered : alerts.filter(fits)).map(placeOfChannelSetting);
   // Several entries may name one channel, as for different severities.
   return [...new Map(places.map((place) => [placeKey(place), place])).values()];
 }
@@ -45,7 +45,7 @@ export const isNowhere = ({ channel }: ChatPlace): boolean => channel === '';
 /** Every channel that gets some of a cluster's alerts. */
 export function alertPlaces(config: ChannelConfig, cluster: string): readonly ChatPlace[] {
   const { alerts = [] } = config.clusters[cluster] ?? {};
-  return alerts.length > 0 ? alerts.map(placeOfSetting) : noticePlaces(config, cluster);
+  return alerts.length > 0 ? alerts.map(placeOfChannelSetting) : noticePlaces(config, cluster);
 }
 
 /** A channel that filters by tag or pool gets no weekly lists and no recovery plan, since they name every guest. */
@@ -70,7 +70,7 @@ export function approvalPlaces(config: ChannelConfig, request: Request): readonl
   const isElsewhere = (place: ChatPlace) => placeKey(place) !== placeKey(origin);
 
   const defaults = defaultApprovalPlaces(config, request);
-  const configured = config.clusters[cluster]?.approvals.shownIn?.map(placeOfSetting);
+  const configured = config.clusters[cluster]?.approvals.shownIn?.map(placeOfChannelSetting);
   if (!configured) return defaults.filter(isElsewhere);
   // Without a channel on its own platform, nobody else there would see a request from a direct message.
   if (!configured.some(isOnSamePlatform)) configured.push(...defaults.filter(isOnSamePlatform));
@@ -95,7 +95,7 @@ export function sharedPlaces(
   alerts = noticePlaces(config, cluster),
 ): readonly ChatPlace[] {
   if (alerts.length > 0) return alerts;
-  return (config.clusters[cluster]?.approvals.shownIn ?? []).map(placeOfSetting);
+  return (config.clusters[cluster]?.approvals.shownIn ?? []).map(placeOfChannelSetting);
 }
 
 /** The channels that the team reads, or else the channel of the request. Empty where only the requester would see it. */
@@ -117,7 +117,7 @@ export const escalationPlaces = (config: ChannelConfig, request: Request): reado
 export const mentionsOnPlatform = (ids: readonly string[], platform: Platform): readonly string[] =>
   ids.filter((id) => PLATFORMS[platform].mentionId.test(id));
 
-export function placeOfSetting(setting: ChannelSetting): ChatPlace {
+export function placeOfChannelSetting(setting: ChannelSetting): ChatPlace {
   for (const platform of PLATFORM_IDS) {
     const channel = setting[platform];
     if (channel !== undefined) return { platform, channel };
@@ -147,7 +147,7 @@ export function sightOf(parts: SightParts, cluster: string, filters: readonly Gu
 
 export function sightAt(parts: SightParts, cluster: string, place: ChatPlace): GuestVisibility {
   const { alerts = [] } = parts.config.clusters[cluster] ?? {};
-  const filters = alerts.filter((rule) => placeKey(placeOfSetting(rule)) === placeKey(place));
+  const filters = alerts.filter((rule) => placeKey(placeOfChannelSetting(rule)) === placeKey(place));
   return sightOf(parts, cluster, filters);
 }
 

@@ -17,7 +17,7 @@ import type { Incidents } from '../incidents/incidents.ts';
 import { postMonitoringGap } from '../incidents/monitoring-gap-notice.ts';
 import { isKeyOfRequest } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
-import type { DowntimeTracker, MonitoringGap } from '../runs/bot-downtime.ts';
+import type { DowntimeTracker, GapInMonitoring } from '../runs/bot-downtime.ts';
 import type { ChangeHold, OlderStore } from '../runs/change-hold.ts';
 import { knownChanges } from '../runs/queue.ts';
 import { readUnchecked, saveUnchecked, type Unchecked } from '../runs/unchecked.ts';
@@ -75,7 +75,7 @@ export class StartCheck {
     channels: [],
     requests: [],
   };
-  #gap: MonitoringGap | undefined;
+  #gap: GapInMonitoring | undefined;
   #openAtStart: readonly string[] = [];
   #alerted: OlderStore | undefined;
   /** By request. The value is undefined if the store knows of no card of it. */

@@ -24,7 +24,7 @@ export const readAbsence = (store: Pick<Store, 'setting'>) => readJsonSetting<Bo
  * A time in which nothing was monitored, in epoch milliseconds. Nobody could be notified then, since every message goes
  * through the store.
  */
-export interface MonitoringGap {
+export interface GapInMonitoring {
   readonly from: number;
   readonly until: number;
   readonly cause: 'stopped' | 'crashed' | 'stalled';
@@ -48,7 +48,7 @@ export class DowntimeTracker {
    * Resolves the time since a bot last monitored, if that is long. A start that fails does not end the gap, so it stays
    * stored until {@link started}. Ask once, before the first sign of life is written.
    */
-  async gapBeforeStart(): Promise<MonitoringGap | undefined> {
+  async gapBeforeStart(): Promise<GapInMonitoring | undefined> {
     const until = this.#clock.now();
     const { from, cause } = await this.#gapBeginning();
     if (from > 0) await this.#store.saveSetting('open-gap', JSON.stringify({ from, cause }));
@@ -64,9 +64,9 @@ export class DowntimeTracker {
     return (await this.#gapBeginning()).cause === 'crashed';
   }
 
-  async #gapBeginning(): Promise<Omit<MonitoringGap, 'until'>> {
+  async #gapBeginning(): Promise<Omit<GapInMonitoring, 'until'>> {
     const stored = await this.#store.setting('open-gap');
-    if (stored) return JSON.parse(stored) as Omit<MonitoringGap, 'until'>;
+    if (stored) return JSON.parse(stored) as Omit<GapInMonitoring, 'until'>;
     const from = Number(await this.#store.setting('alive'));
     const neverSignedOff = (await this.#store.setting('leading')) === 'yes';
     return { from, cause: neverSignedOff ? 'crashed' : 'stopped' };
@@ -85,7 +85,7 @@ export class DowntimeTracker {
    * Returns the time since the last call, if that is long: the process was paused, or waited for its store. The monotonic
    * clock must agree, since a clock that was set forward is no gap.
    */
-  gapSinceLastTick(): MonitoringGap | undefined {
+  gapSinceLastTick(): GapInMonitoring | undefined {
     const until = this.#clock.now();
     const monotonicMs = performance.now();
     const last = this.#lastTick;

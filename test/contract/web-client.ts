@@ -1,5 +1,5 @@
 import { type ClientRequest, type IncomingMessage, request } from 'node:http';
-import type { CardView } from '../../adapters/web/render.ts';
+import type { WebCardView } from '../../adapters/web/render.ts';
 import { detailsBehind } from '../support/platforms/opened-details.ts';
 
 /** The chat page without a browser: real HTTP, real server-sent events, and whatever headers a test wants. */
@@ -13,7 +13,7 @@ export interface WireMessage {
   readonly from?: string;
   readonly only?: string;
   readonly text?: string;
-  readonly card?: CardView;
+  readonly card?: WebCardView;
   readonly pending?: boolean;
 }
 

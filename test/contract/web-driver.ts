@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { createWeb } from '../../adapters/web/index.ts';
-import type { CardView, TextView } from '../../adapters/web/render.ts';
+import type { TextView, WebCardView } from '../../adapters/web/render.ts';
 import type { Chat, ChatPlace } from '../../src/core/chat/chat.ts';
 import { tinyPng } from '../support/fakes/sample-cards.ts';
 import type { ChatDriver, Who } from './chat-suite.ts';
@@ -23,7 +23,7 @@ const wordsOf = (text: TextView): string =>
     : text.map((part) => (typeof part === 'string' ? part : 'says' in part ? part.says : part.text)).join('');
 
 /** Every text of a card, in the order the page shows them. */
-function textsOf(card: CardView): string[] {
+function textsOf(card: WebCardView): string[] {
   return [
     card.title,
     ...card.lines.map(wordsOf),

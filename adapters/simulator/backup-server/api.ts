@@ -2,7 +2,7 @@ import { archivesOf, lacksManifest } from '../cluster/backups.ts';
 import type { SimulatedVolume } from '../cluster/state.ts';
 import { datastorePath, type PbsAccess, PbsRefusal } from './access.ts';
 import type { SimulatedDatastore } from './datastore.ts';
-import type { PbsJob, PbsJobs, PbsTask } from './jobs.ts';
+import type { PbsJobs, PbsTask, SimulatedPbsJob } from './jobs.ts';
 
 /** The answers of a Backup Server. Its lists leave out what the token may not see, and still have the status 200. */
 
@@ -165,13 +165,17 @@ function groupRows(volumes: readonly SimulatedVolume[]): object[] {
   });
 }
 
-const listJobs = ({ access, jobs }: PbsState, kind: PbsJob['kind'], query: URLSearchParams): PbsJob[] =>
+const listJobs = (
+  { access, jobs }: PbsState,
+  kind: SimulatedPbsJob['kind'],
+  query: URLSearchParams,
+): SimulatedPbsJob[] =>
   jobs
     .ofKind(kind)
     .filter(({ store, ns }) => store === (query.get('store') ?? store) && access.has(datastorePath(store, ns), AUDIT));
 
 /** A sync job also needs a right on its other side, which the role Audit does not give for a remote. */
-function listSyncJobs(state: PbsState, query: URLSearchParams): PbsJob[] {
+function listSyncJobs(state: PbsState, query: URLSearchParams): SimulatedPbsJob[] {
   const { access } = state;
   return listJobs(state, 'sync', query)
     .filter(({ direction = 'pull' }) => ['all', direction].includes(query.get('sync-direction') ?? 'pull'))
@@ -180,7 +184,7 @@ function listSyncJobs(state: PbsState, query: URLSearchParams): PbsJob[] {
     );
 }
 
-function jobRow({ jobs }: PbsState, job: PbsJob): object {
+function jobRow({ jobs }: PbsState, job: SimulatedPbsJob): object {
   const { kind, id, store, ns, remote, disable, lastRun } = job;
   // A prune job cannot be without a schedule.
   const schedule = job.schedule ?? (kind === 'prune' ? 'daily' : undefined);

@@ -36,7 +36,7 @@ export interface PbsTask {
   readonly log: string[];
 }
 
-export interface PbsJob extends PbsJobSpec {
+export interface SimulatedPbsJob extends PbsJobSpec {
   readonly store: string;
   lastRun?: PbsTask | undefined;
 }
@@ -58,7 +58,7 @@ const hex = (value: number) => value.toString(16).toUpperCase().padStart(8, '0')
 const escapeWorkerId = (id: string) =>
   id.replace(/[^\w./]/g, (character) => `\\x${character.charCodeAt(0).toString(16)}`).replaceAll('/', '-');
 
-function workerOf(job: PbsJob, options: PbsRunOptions): Worker {
+function workerOf(job: SimulatedPbsJob, options: PbsRunOptions): Worker {
   const { store, ns = '', remote, remoteStore = store } = job;
   if (job.kind === 'prune') {
     const id = ns ? `${store}:${ns}` : store;
@@ -82,7 +82,7 @@ function workerOf(job: PbsJob, options: PbsRunOptions): Worker {
 export class PbsJobs {
   /** The task that was added last comes first. */
   readonly tasks: PbsTask[] = [];
-  readonly #jobs = new Map<string, PbsJob>();
+  readonly #jobs = new Map<string, SimulatedPbsJob>();
   readonly #now: () => number;
   readonly #datastore: (name?: string) => SimulatedDatastore;
 
@@ -102,7 +102,7 @@ export class PbsJobs {
     this.#jobs.delete(id);
   }
 
-  ofKind(kind: PbsJob['kind']): PbsJob[] {
+  ofKind(kind: SimulatedPbsJob['kind']): SimulatedPbsJob[] {
     return [...this.#jobs.values()].filter((job) => job.kind === kind);
   }
 

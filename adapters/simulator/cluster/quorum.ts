@@ -11,7 +11,7 @@ export interface Votes {
   quorate: boolean;
 }
 
-export interface Qdevice extends QdeviceSpec {
+export interface SimulatedQdevice extends QdeviceSpec {
   /** Whether its server is up. */
   connected: boolean;
   /** The nodes whose own connection was set. */
@@ -40,7 +40,7 @@ function qdeviceSide(nodes: NodeState[]): number | undefined {
 export function countQuorumVotes(
   nodes: Iterable<NodeState>,
   name: string,
-  qdevice: Qdevice | undefined,
+  qdevice: SimulatedQdevice | undefined,
   isConnected: (node: string) => boolean,
   expectedOverride?: number,
 ): Votes {

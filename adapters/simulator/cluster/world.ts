@@ -3,7 +3,7 @@ import type { QdeviceConnection } from '../../../src/core/cluster/qdevice.ts';
 import type { PveNotification } from '../notifications/index.ts';
 import { GuestReports } from './guest-reports.ts';
 import { Harms } from './harms.ts';
-import { countQuorumVotes, nodesVisibleFrom, type Qdevice, type Votes } from './quorum.ts';
+import { countQuorumVotes, nodesVisibleFrom, type SimulatedQdevice, type Votes } from './quorum.ts';
 import { ReadOnlyDisks } from './read-only-disks.ts';
 import { UnfinishedReceives } from './receives.ts';
 import { originOfBackup } from './shared-backups.ts';
@@ -42,7 +42,7 @@ export class World {
   readonly nextIdFrom: number;
   /** The time zone of every node. */
   readonly zone: string;
-  qdevice: Qdevice | undefined;
+  qdevice: SimulatedQdevice | undefined;
   hasTwoNodeRule = false;
   /** Called when a node loses its power, when it comes back, and when the reachability of any node changes. */
   readonly onPowerLoss: NodePowerListener[] = [];

@@ -62,7 +62,7 @@ export interface ProgramState {
   /** Returns the ports on which a running container listens. */
   readonly listens: (vmid: number) => readonly number[];
   /** Stands in for running a post-install script. */
-  readonly script: (text: string, vmid: number) => ScriptResult;
+  readonly script: (text: string, vmid: number) => SimulatedScriptResult;
   /** Returns whole seconds since the epoch. */
   now(): number;
   /** Records that something in a container or on the node really changed. */
@@ -102,7 +102,7 @@ export interface ProgramConfig {
   mounts?: readonly Omit<AllowedMount, 'sha256'>[];
 }
 
-export interface ScriptResult {
+export interface SimulatedScriptResult {
   readonly exit: number;
   readonly stdout: string;
   readonly stderr: string;

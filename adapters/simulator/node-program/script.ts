@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
 import { refuse, utf8Bytes } from './answer.ts';
-import type { ProgramCall, ScriptResult } from './call.ts';
+import type { ProgramCall, SimulatedScriptResult } from './call.ts';
 import { failNotListed, lastOutput } from './listed-runs.ts';
 import { RunningContainer } from './running-container.ts';
 
@@ -13,7 +13,7 @@ type ScriptArgs = VerbArgs<'ct.script'>;
  * A script is never really run, since it would run on this machine. `echo` and `exit` do what they say. Every other
  * line counts as successful, and is printed on standard error as `set -x` does.
  */
-export function simulateScript(text: string): ScriptResult {
+export function simulateScript(text: string): SimulatedScriptResult {
   const output = { stdout: '', stderr: '' };
   for (const line of text.split(/[\n;]/).map((statement) => statement.trim())) {
     const [, code] = /^exit\s+(\d{1,3})$/.exec(line) ?? [];

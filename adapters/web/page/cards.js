@@ -14,7 +14,7 @@ const TONES = {
 const DANGEROUS_PLAN = { sign: '!', word: 'Danger: ' };
 const DANGER_MARK = '⚠️';
 
-/** Draws a card (CardView of render.ts). `press(action, button)` is called for its buttons. */
+/** Draws a card (WebCardView of render.ts). `press(action, button)` is called for its buttons. */
 export function drawCard(card, press) {
   const tone = card.isPlan && card.tone === 'bad' ? DANGEROUS_PLAN : (TONES[card.tone] ?? TONES.plain);
   return h(

@@ -11,7 +11,7 @@ import {
   withoutAges,
 } from '../../../src/core/alerts/incident.ts';
 import type { News } from '../../../src/core/alerts/news.ts';
-import { hasTrait, NEWS_KINDS } from '../../../src/core/alerts/news-kinds.ts';
+import { kindHasTrait, NEWS_KINDS } from '../../../src/core/alerts/news-kinds.ts';
 import { problemsOfAlert } from '../../../src/core/alerts/problems.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
@@ -135,6 +135,6 @@ function refuse(why: string, next: string): never {
 }
 
 export function assertSilenceable(kind: string | undefined): void {
-  if (NEWS_KINDS.some((known) => known === kind && hasTrait(known, 'unsilenceable')))
+  if (NEWS_KINDS.some((known) => known === kind && kindHasTrait(known, 'unsilenceable')))
     refuse('This kind of alert cannot be silenced, because data is about to be lost', 'do what its card says');
 }

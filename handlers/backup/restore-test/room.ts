@@ -2,7 +2,7 @@ import { isAccepted } from '../../../src/core/alerts/accepted.ts';
 import { ALERT_KEYS } from '../../../src/core/alerts/alert-keys.ts';
 import { openMembers } from '../../../src/core/alerts/members.ts';
 import type { News } from '../../../src/core/alerts/news.ts';
-import { hasTrait, isKind, kindInfo } from '../../../src/core/alerts/news-kinds.ts';
+import { isKind, kindHasTrait, kindInfo } from '../../../src/core/alerts/news-kinds.ts';
 import { exceeds } from '../../../src/core/alerts/severity.ts';
 import { RESTORE_FILL_LIMIT } from '../../../src/core/backups/restore-room.ts';
 import type { TestDeadline } from '../../../src/core/backups/restore-tests/verdict.ts';
@@ -113,7 +113,7 @@ function troublesNode({ incident, kind, node: about, nodes = [], severity }: New
   if (kind === 'ceph-health') return isError;
   if (about !== node && !nodes.includes(node)) return false;
   // The alert about a crash stays for a day, although the node is back.
-  if (hasTrait(kind, 'oneOff')) return false;
+  if (kindHasTrait(kind, 'oneOff')) return false;
   if (kind === 'host-trouble') return isError || incident === ALERT_KEYS.ofNode.of({ node, matter: 'load' });
   if (kind === 'drive-trouble') return isError;
   return kindInfo(kind).topic === 'node' || isKind(kind, 'zfs-degraded', 'san-trouble');

@@ -1,7 +1,7 @@
 import type { ChangeOf } from '../../../src/core/changes/change.ts';
 import type { HaSetup } from '../../../src/core/cluster/cluster.ts';
 import type { NodePreference } from '../../../src/core/ha/ha.ts';
-import { ANY_NODE } from '../../../src/core/ha/survival.ts';
+import { NO_NODE_PREFERENCE } from '../../../src/core/ha/survival.ts';
 
 export type HaChange = ChangeOf<'ha' | 'ha-rule'>;
 
@@ -20,10 +20,10 @@ export function preferencesAfter(
       if (change.group !== undefined) ruleNameByVmid.set(change.vmid, change.group);
       continue;
     }
-    preferenceByRule.set(change.name, change.home ?? ANY_NODE);
+    preferenceByRule.set(change.name, change.home ?? NO_NODE_PREFERENCE);
     if (change.vmids === undefined) continue;
     for (const [vmid, name] of ruleNameByVmid) if (name === change.name) ruleNameByVmid.delete(vmid);
     for (const vmid of change.vmids) ruleNameByVmid.set(vmid, change.name);
   }
-  return new Map([...ruleNameByVmid].map(([vmid, name]) => [vmid, preferenceByRule.get(name) ?? ANY_NODE]));
+  return new Map([...ruleNameByVmid].map(([vmid, name]) => [vmid, preferenceByRule.get(name) ?? NO_NODE_PREFERENCE]));
 }

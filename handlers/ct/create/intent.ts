@@ -1,4 +1,4 @@
-import type { SshNeed } from '../../../src/core/node-program/guest-logins.ts';
+import type { GuestLoginNeed } from '../../../src/core/node-program/guest-logins.ts';
 import type { AllowedMount } from '../../../src/core/node-program/node-allowances.ts';
 import type { ThroughNodeIntent } from '../../backup/job-changes/steps.ts';
 
@@ -37,7 +37,7 @@ export type CtCreateIntent = ThroughNodeIntent &
     /** Why a requester's container comes without access. */
     readonly noLogin?: string | undefined;
     /** What is installed for that access, if the template lacks it. */
-    readonly installs?: readonly SshNeed[];
+    readonly installs?: readonly GuestLoginNeed[];
     /** The time zone in which the result shows the end of the access. */
     readonly zone: string;
     readonly docker: boolean;

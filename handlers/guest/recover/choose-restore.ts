@@ -16,7 +16,7 @@ import { setupOfLostGuest } from './guest-config.ts';
 import type { RecoverIntent, RecoveryRequest } from './intent.ts';
 import { newerKeptDangers, readKeptElsewhere } from './newer-kept-disks.ts';
 import { planAroundOldDrive } from './old-drive.ts';
-import { type Claim, placeRestore, readPossiblePlaces } from './restore-place.ts';
+import { type ClaimOnNode, placeRestore, readPossiblePlaces } from './restore-place.ts';
 import { type RestoreSource, readLostConfig, readRestoreSource } from './restore-source.ts';
 
 /** This file chooses the backup and the place for a guest that has no replica or shared disks. */
@@ -24,7 +24,7 @@ import { type RestoreSource, readLostConfig, readRestoreSource } from './restore
 type Context = PlanContext<RecoverIntent>;
 
 export interface ChosenRestore extends RestoreSource {
-  readonly place: Claim;
+  readonly place: ClaimOnNode;
   readonly lacks: readonly string[];
   /** These CD drives are emptied, since the node lacks their images. */
   readonly drives: readonly Volume[];
@@ -62,7 +62,7 @@ export async function chooseRestore(
   const { joint, previous } = context;
   if (context.isDenied?.(`${GUEST_NOUN[guest.type]}.restore`, guest))
     throwRefusal('forbidden', { why: 'You may not restore it', next: 'ask somebody who may' });
-  const ofReplicas = (await joint?.afterOthers<Claim>()) ?? [];
+  const ofReplicas = (await joint?.afterOthers<ClaimOnNode>()) ?? [];
   const waitMs = ofReplicas.length > 0 ? STORAGE_WAIT_MS : undefined;
   const { source, comeback } = await readJudgedSource(guest, { from: wanted.from, waitMs }, where.candidates, context);
   const needs = needsOfRestore(comeback, joint === undefined);

@@ -33,7 +33,7 @@ import {
   describeChoice,
   failedRestoreCard,
   isFromBackup,
-  previewOfSeveral,
+  previewOfRecoveries,
   restoreDetails,
   restoredLines,
   whereaboutsLines,
@@ -93,7 +93,7 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
       return withWaitingGuests(guest, plan, context);
     },
     preview,
-    previewOfSeveral,
+    previewOfSeveral: previewOfRecoveries,
     result: (plan, run) => withLastWords(result(type, plan, run), [{ plan }]),
     resultOfSeveral: (done) => withLastWords(resultOfSeveral(done), done),
     failedResult: failedCard,

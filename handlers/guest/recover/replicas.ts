@@ -20,7 +20,7 @@ import { freeMemoryOf } from '../placement/hardware.ts';
 import { obstacleKind } from '../placement/verdict.ts';
 import { linesToStart, lineToSetDisksAside } from './by-hand.ts';
 import { checkCanBeRecoveredOn, memoryOfLostGuest, setupOfLostGuest } from './guest-config.ts';
-import type { Claim } from './restore-place.ts';
+import type { ClaimOnNode } from './restore-place.ts';
 
 /** This file reads what other nodes have of a guest whose node is off, and chooses the copy to start from. */
 
@@ -280,7 +280,7 @@ async function chooseBestReplica(
   const countLasting = (node: string) => obstaclesOn(node).filter((one) => obstacleKind(one) !== 'medium').length;
   const approved = context.previous?.intent.to;
   const bytes = memoryOfLostGuest(guest, first.guest);
-  const choose = async (earlier: readonly Claim[]) => {
+  const choose = async (earlier: readonly ClaimOnNode[]) => {
     const needed = (node: string) => earlier.reduce((sum, one) => sum + (one.node === node ? one.memory : 0), bytes);
     const isFull = (node: string) => all.some((one) => one.name === node && needed(node) > freeMemoryOf(one));
     const [copy = first] = candidates.toSorted(
@@ -296,7 +296,7 @@ async function chooseBestReplica(
     );
     return { node: copy.node, memory: bytes, disks: [] };
   };
-  const claim = await (context.joint?.inTurn<Claim>(choose) ?? choose([]));
+  const claim = await (context.joint?.inTurn<ClaimOnNode>(choose) ?? choose([]));
   const best = candidates.find(({ node }) => node === claim.node) ?? first;
   const { taken } = best;
   const hasSameData = (node: string) =>

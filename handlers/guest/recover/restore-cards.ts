@@ -43,7 +43,7 @@ export function describeChoice(plans: readonly Recovery[]): string | undefined {
   return `Waiting for ${from} loses no data, but ${down}. ${cost}`;
 }
 
-export function previewOfSeveral(plans: readonly Recovery[]): Pick<PlanPreview, 'lead' | 'offers'> {
+export function previewOfRecoveries(plans: readonly Recovery[]): Pick<PlanPreview, 'lead' | 'offers'> {
   const others = plans.filter((plan) => !isFromBackup(plan));
   const [first] = others;
   const lead = describeChoice(plans);

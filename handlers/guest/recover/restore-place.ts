@@ -28,7 +28,7 @@ import type { RestoreSource } from './restore-source.ts';
 /** This file chooses the node and the storages of a restore. The guests of one request are counted together. */
 
 /** What a guest of the request takes of its new node. A replica takes no room. */
-export interface Claim {
+export interface ClaimOnNode {
   readonly node: string;
   readonly memory: number;
   readonly disks: readonly DiskClaim[];
@@ -39,7 +39,7 @@ export interface DiskClaim extends RestoreNeed {
   readonly storage: Storage;
 }
 
-export interface PossiblePlace extends Claim {
+export interface PossiblePlace extends ClaimOnNode {
   readonly freeMemory: number | undefined;
   /** Why the guest cannot go there, whatever the others do. */
   readonly obstacle: string | undefined;
@@ -114,17 +114,21 @@ export async function readPossiblePlaces(
 }
 
 /** What these guests put on one storage of a node. */
-function needsOn(claims: readonly Claim[], node: string, { id, shared }: Storage): readonly RestoreNeed[] {
+function needsOn(claims: readonly ClaimOnNode[], node: string, { id, shared }: Storage): readonly RestoreNeed[] {
   const disks = claims.filter((claim) => shared || claim.node === node).flatMap((claim) => claim.disks);
   return disks.filter((disk) => disk.storage.id === id);
 }
 
-function findStorageWhere(verdict: RoomVerdict, place: Claim, earlier: readonly Claim[]): Storage | undefined {
+function findStorageWhere(
+  verdict: RoomVerdict,
+  place: ClaimOnNode,
+  earlier: readonly ClaimOnNode[],
+): Storage | undefined {
   const verdictOf = (storage: Storage) => judgeRestoreRoom(storage, needsOn([...earlier, place], place.node, storage));
   return place.disks.find(({ storage }) => verdictOf(storage) === verdict)?.storage;
 }
 
-function whyNoRoom(place: Claim, earlier: readonly Claim[]): string | undefined {
+function whyNoRoom(place: ClaimOnNode, earlier: readonly ClaimOnNode[]): string | undefined {
   const storage = findStorageWhere('does-not-fit', place, earlier);
   if (!storage) return undefined;
   const { free = 0, id } = storage;
@@ -138,7 +142,7 @@ function whyNoRoom(place: Claim, earlier: readonly Claim[]): string | undefined 
 }
 
 /** By how much the disks may outgrow their storages. It is 0 where they surely fit. */
-function possibleShortfall(place: Claim, earlier: readonly Claim[]): number {
+function possibleShortfall(place: ClaimOnNode, earlier: readonly ClaimOnNode[]): number {
   const shortfalls = place.disks.map(({ storage }) => {
     const { most } = sumOfNeeds(needsOn([...earlier, place], place.node, storage));
     return most - (roomForRestores(storage) ?? most);
@@ -146,11 +150,11 @@ function possibleShortfall(place: Claim, earlier: readonly Claim[]): number {
   return Math.max(0, ...shortfalls);
 }
 
-const memoryLeft = ({ freeMemory = Infinity, node }: PossiblePlace, earlier: readonly Claim[]): number =>
+const memoryLeft = ({ freeMemory = Infinity, node }: PossiblePlace, earlier: readonly ClaimOnNode[]): number =>
   earlier.reduce((left, claim) => left - (claim.node === node ? claim.memory : 0), freeMemory);
 
 /** The memory of a container is only a limit, so the checks warn of it. A VM takes its memory from those that run. */
-function whyNoMemory(type: GuestType, place: PossiblePlace, earlier: readonly Claim[]): string | undefined {
+function whyNoMemory(type: GuestType, place: PossiblePlace, earlier: readonly ClaimOnNode[]): string | undefined {
   const left = memoryLeft(place, earlier);
   if (type === 'lxc' || place.memory <= left) return undefined;
   return `It needs ${formatBytes(place.memory)} of memory, and ${place.node} has ${formatBytes(Math.max(0, left))} left`;
@@ -163,7 +167,7 @@ function whyNoMemory(type: GuestType, place: PossiblePlace, earlier: readonly Cl
 export function choosePlace(
   type: GuestType,
   places: readonly PossiblePlace[],
-  earlier: readonly Claim[],
+  earlier: readonly ClaimOnNode[],
   approved?: string,
 ): PossiblePlace {
   const whyNot = (place: PossiblePlace) =>
@@ -182,7 +186,7 @@ export function choosePlace(
   return best ?? throwRefusal('conflict', { why: places.map(whyNot).join('. '), next: 'make room, then ask again' });
 }
 
-export function growthDangers(place: Claim, earlier: readonly Claim[]): readonly PlanDanger[] {
+export function growthDangers(place: ClaimOnNode, earlier: readonly ClaimOnNode[]): readonly PlanDanger[] {
   const storage = findStorageWhere('may-not-fit', place, earlier);
   if (!storage) return [];
   const says = `The restored disks may outgrow the ${formatBytes(storage.free ?? 0)} that ${storage.id} of ${place.node} has free.`;
@@ -193,16 +197,16 @@ export function growthDangers(place: Claim, earlier: readonly Claim[]): readonly
 export async function placeRestore(
   type: GuestType,
   places: readonly PossiblePlace[],
-  { approved, ofReplicas }: { readonly approved: string | undefined; readonly ofReplicas: readonly Claim[] },
+  { approved, ofReplicas }: { readonly approved: string | undefined; readonly ofReplicas: readonly ClaimOnNode[] },
   joint: PlanContext['joint'],
-): Promise<{ readonly place: Claim; readonly risks: readonly PlanDanger[] }> {
+): Promise<{ readonly place: ClaimOnNode; readonly risks: readonly PlanDanger[] }> {
   let risks: readonly PlanDanger[] = [];
-  const choose = (ofRestores: readonly Claim[]) => {
+  const choose = (ofRestores: readonly ClaimOnNode[]) => {
     const earlier = [...ofReplicas, ...ofRestores];
     const choice = choosePlace(type, places, earlier, approved);
     risks = growthDangers(choice, earlier);
     return { choice, isSure: risks.length === 0 };
   };
-  const { choice } = joint ? await chooseSureOnesFirst<Claim>(joint, choose) : choose([]);
+  const { choice } = joint ? await chooseSureOnesFirst<ClaimOnNode>(joint, choose) : choose([]);
   return { place: choice, risks };
 }

@@ -3,7 +3,7 @@ import { isSingleNode } from '../../../src/core/cluster/membership.ts';
 import { Failed, plainFailure, unlessFailed } from '../../../src/core/failure.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { readSpareProspect, type SpareProspect } from '../../guest/recover/on-spare/prospect.ts';
-import { type Claim, choosePlace } from '../../guest/recover/restore-place.ts';
+import { type ClaimOnNode, choosePlace } from '../../guest/recover/restore-place.ts';
 import type { RecoveryState, SpareForecast } from './cluster-state.ts';
 
 /** Asks the code of `recover` which guests of a single host would come back on each cluster that reads its backups. */
@@ -44,7 +44,7 @@ interface GuestProspect {
 
 /** The guests share the room and the memory of the spare. */
 export function findStuckOnSpare(prospects: readonly GuestProspect[]): NonNullable<SpareForecast['stuck']> {
-  const claims: Claim[] = [];
+  const claims: ClaimOnNode[] = [];
   return prospects.flatMap(({ guest, prospect }) => {
     if (typeof prospect === 'string') return [{ guest, why: prospect }];
     if (prospect.refusal) return prospect.refusal.isNeedless ? [] : [{ guest, why: prospect.refusal.why }];

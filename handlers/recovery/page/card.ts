@@ -6,7 +6,7 @@ import type { ShortLine, ShortNotice } from '../../../src/core/commands/schedule
 import { aside, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, linesAtMost } from '../../../src/core/text/format.ts';
 import { bindMountWarningOfAll } from '../../cards/bind-mounts.ts';
-import { usesHa } from '../forecast/cluster-state.ts';
+import { hasHaServices } from '../forecast/cluster-state.ts';
 import { servedStorageLines } from './backups-section.ts';
 import { comebackLines } from './comebacks.ts';
 import { toHtml, toMarkdown } from './document.ts';
@@ -43,7 +43,7 @@ export async function recoveryPlanCard(plan: RecoveryPlan, changes: readonly str
   const doubtful = nodes.flatMap(({ byHa }) => byHa).filter(({ why }) => why !== undefined);
   const mayFail = doubtful.length > 0 ? ` and may fail to start ${doubtful.length}` : '';
   const reasons = doubtful.map(({ member: { detail }, why = '' }) => ({ guest: detail, why }));
-  const whoStarts = usesHa(state)
+  const whoStarts = hasHaServices(state)
     ? `HA starts ${countOf(total('byHa') - doubtful.length, 'guest')}${mayFail}, you start ${total('byHand')}`
     : `you start ${countOf(total('byHand'), 'guest')}`;
   return {
@@ -64,10 +64,10 @@ export async function recoveryPlanCard(plan: RecoveryPlan, changes: readonly str
       'Next: save or print the attached page. It says which lines to type when nothing else works.',
     ],
     table: {
-      columns: ['If this fails', ...(usesHa(state) ? ['HA starts'] : []), 'By hand', 'Must wait'],
+      columns: ['If this fails', ...(hasHaServices(state) ? ['HA starts'] : []), 'By hand', 'Must wait'],
       rows: nodes.map(({ down, byHa, byHand, stuck }) => [
         down.join(', '),
-        ...(usesHa(state) ? [String(byHa.length)] : []),
+        ...(hasHaServices(state) ? [String(byHa.length)] : []),
         String(byHand.length),
         String(stuck.length),
       ]),

@@ -10,7 +10,7 @@ import { countOf, linesAtMost } from '../../../src/core/text/format.ts';
 import { guestPart } from '../../../src/core/text/parts.ts';
 import { type AccessFinding, toKnownFinding } from '../../ssh/grants/compare.ts';
 import { nameKeys } from '../../ssh/grants/key-lines.ts';
-import type { AccessMemory, AccessProblem, GuestCheck } from '../../ssh/grants/memories.ts';
+import type { AccessMemory, AccessProblem, GuestAccessCheck } from '../../ssh/grants/memories.ts';
 import { offersToMend } from '../../ssh/grants/mend.ts';
 import { perhapsRevokedLines } from '../../ssh/grants/perhaps-revoked.ts';
 import { personNames } from './closing.ts';
@@ -101,7 +101,7 @@ function alertOf({ guest, headline, findings, lines, offers }: AccessProblem) {
   };
 }
 
-type Asked = NonNullable<GuestCheck['asked']>;
+type Asked = NonNullable<GuestAccessCheck['asked']>;
 
 /** Notes what is to be posted once these closings are seen to have worked. */
 export function describeClosings(

@@ -1,7 +1,7 @@
 import { DAY, HOUR, MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import { ACCESS_SCHEDULES } from '../../../src/core/people/access-schedules.ts';
-import type { Closer, GuestCheck } from '../../ssh/grants/memories.ts';
+import type { Closer, GuestAccessCheck } from '../../ssh/grants/memories.ts';
 import { isPauseOver } from './closing.ts';
 
 /** Decides when a running guest is read. Times are epoch milliseconds. */
@@ -9,19 +9,19 @@ import { isPauseOver } from './closing.ts';
 /** The list's uptime lags, so starts that are closer than this look like one. A start is checked after twice that time. */
 export const SAME_START_MS = toMs(MINUTE / 2);
 
-export const startOf = ({ uptime = 0 }: Pick<Guest, 'uptime'>, now: number): number => now - toMs(uptime);
+export const bootTimeOf = ({ uptime = 0 }: Pick<Guest, 'uptime'>, now: number): number => now - toMs(uptime);
 
 /** A guest that has run since before its first grant has no old keys of the bot. One that had none may be a copy. */
 export function hasStartedAnew(
   guest: Pick<Guest, 'node' | 'uptime'>,
-  { start }: GuestCheck,
+  { start }: GuestAccessCheck,
   firstGrant: { readonly here?: number | undefined; readonly anywhere?: number | undefined },
   now: number,
 ): boolean {
-  if (start) return guest.node !== start.node || Math.abs(startOf(guest, now) - start.at) > SAME_START_MS;
+  if (start) return guest.node !== start.node || Math.abs(bootTimeOf(guest, now) - start.at) > SAME_START_MS;
   // A copy that has run for a day was seen by the nightly check.
   const since = firstGrant.here ?? Math.max(firstGrant.anywhere ?? Number.POSITIVE_INFINITY, now - toMs(DAY));
-  return startOf(guest, now) > since - SAME_START_MS;
+  return bootTimeOf(guest, now) > since - SAME_START_MS;
 }
 
 export interface Signs {
@@ -40,7 +40,7 @@ export interface Signs {
 }
 
 /** `news` begins the pauses anew, `retry` follows a pause, and a mere `look` gives no schedule another turn. */
-export function whyDue(check: GuestCheck, signs: Signs): 'news' | 'retry' | 'look' | undefined {
+export function whyDue(check: GuestAccessCheck, signs: Signs): 'news' | 'retry' | 'look' | undefined {
   const { schedule, now, uptime, hasStarted, unseenEnd, changedAt = 0, sighting, under } = signs;
   const { triedAt = 0, closers = [], hadTurn = [], pause } = check;
   const hasOtherSighting =

@@ -54,14 +54,14 @@ export interface Closing {
   readonly locks: boolean;
 }
 
-export interface Verdict {
+export interface AccessVerdict {
   readonly closings: readonly Closing[];
   /** What the alert shows unless it is closed. */
   readonly findings: readonly AccessFinding[];
   readonly owners: Readonly<Record<string, Owner>>;
 }
 
-export function judgeGuest(facts: GuestFacts): Verdict {
+export function judgeGuest(facts: GuestFacts): AccessVerdict {
   const { place, users, history, queued, isClockInDoubt } = facts;
   // By a clock in doubt no grant has run out.
   const now = isClockInDoubt ? 0 : facts.now;

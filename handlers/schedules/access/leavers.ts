@@ -25,7 +25,7 @@ export function grantsToEnd(
 }
 
 /** The bot asks again only once its last request has ended and the pause is over. */
-export function isTryDue(
+export function isRemovalDue(
   last: (Pause & { readonly request?: string | undefined }) | undefined,
   open: readonly { readonly id: string }[],
   now: number,

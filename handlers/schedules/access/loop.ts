@@ -12,11 +12,16 @@ import { readGuestAccounts, withoutForbiddenVms } from '../../ssh/accounts/guest
 import { readCloudInitUser, withoutOwnerKeys } from '../../ssh/accounts/owner-keys.ts';
 import { mayBeGrantedGuest } from '../../ssh/grants/granted-guest.ts';
 import { endOfPeriod, type GrantPeriod, isRecorded } from '../../ssh/grants/history.ts';
-import { type AccessMemory, accessMemorySchema, type Closer, type GuestCheck } from '../../ssh/grants/memories.ts';
+import {
+  type AccessMemory,
+  accessMemorySchema,
+  type Closer,
+  type GuestAccessCheck,
+} from '../../ssh/grants/memories.ts';
 import { describeClosings, postClosed, problemOf, showAlerts, unreadProblem } from './alert.ts';
 import { isPauseOver, nextPause, requestClosing, whyClosingFailed } from './closing.ts';
-import { hasStartedAnew, SAME_START_MS, startOf, whyDue } from './due.ts';
-import { type Closing, type GuestFacts, judgeGuest, type Verdict } from './judge.ts';
+import { bootTimeOf, hasStartedAnew, SAME_START_MS, whyDue } from './due.ts';
+import { type AccessVerdict, type Closing, type GuestFacts, judgeGuest } from './judge.ts';
 import { type AccessRecords, readAccessRecords, readChanges } from './records.ts';
 import { endsToFollow, isClosingUnderWay, judgeUnread, PATIENCE_MS, visitsInTurn, whenToAlert } from './round.ts';
 import { tellShutOut } from './shut-out.ts';
@@ -42,7 +47,7 @@ export async function closeEndedAccess(schedule: Closer, context: ScheduleContex
 
 interface Visit {
   readonly guest: Guest;
-  readonly check: GuestCheck;
+  readonly check: GuestAccessCheck;
   readonly cause: NonNullable<ReturnType<typeof whyDue>>;
   readonly hasStarted: boolean;
   readonly ends: readonly GrantPeriod[];
@@ -92,18 +97,19 @@ class Round {
     });
   }
 
-  #save({ vmid }: Guest, check: GuestCheck, sightings: ReadonlyMap<number, Sighting> | undefined): void {
+  #save({ vmid }: Guest, check: GuestAccessCheck, sightings: ReadonlyMap<number, Sighting> | undefined): void {
     this.#memory.guests[vmid] = { ...check, verdict: this.#verdictOn(vmid, sightings?.get(vmid), check) };
   }
 
   #hasWork(): boolean {
-    const isOpen = ({ problem, closers, owners, triedAt }: GuestCheck) => problem || closers || (owners && !triedAt);
+    const isOpen = ({ problem, closers, owners, triedAt }: GuestAccessCheck) =>
+      problem || closers || (owners && !triedAt);
     if (this.#schedule === NIGHTLY || Object.values(this.#memory.guests).some(isOpen)) return true;
     if (this.#schedule === AFTER_START) return this.#records.firstGrantAt !== undefined;
     return [...this.#records.byVmid.keys()].some((vmid) => this.#endsIn(vmid).length > 0);
   }
 
-  #seenUntil = (check: GuestCheck | undefined): number => check?.seenUntil ?? this.#memory.seenUntil;
+  #seenUntil = (check: GuestAccessCheck | undefined): number => check?.seenUntil ?? this.#memory.seenUntil;
 
   #endsIn(vmid: number): readonly GrantPeriod[] {
     const seenUntil = this.#seenUntil(this.#memory.guests[vmid]);
@@ -155,7 +161,7 @@ class Round {
     const forbidden = new Set(strangers.filter(({ guest }) => !allowed.has(guest)));
     // A VM that root has not allowed is not asked about again until its next start.
     for (const { guest, check } of forbidden) {
-      const start = { node: guest.node, at: startOf(guest, this.#now), isChecked: true };
+      const start = { node: guest.node, at: bootTimeOf(guest, this.#now), isChecked: true };
       Object.assign(check, { start, isUnread: undefined, pause: nextPause(check.pause, this.#now) });
       this.#save(guest, check, sightings);
     }
@@ -199,7 +205,12 @@ class Round {
     return { users, mac, cloudInitUser: await readCloudInitUser(guest, reader) };
   }
 
-  #judge(vmid: number, { users, mac, cloudInitUser }: Read, check: GuestCheck, hasStarted: boolean): Verdict {
+  #judge(
+    vmid: number,
+    { users, mac, cloudInitUser }: Read,
+    check: GuestAccessCheck,
+    hasStarted: boolean,
+  ): AccessVerdict {
     const { cluster, storeDoubt } = this.#context;
     const records = this.#records;
     return judgeGuest({
@@ -211,7 +222,7 @@ class Round {
   }
 
   /** When this changes, by another sighting or by a change of the grants, the guest is read. */
-  #verdictOn(vmid: number, sighting: Sighting | undefined, check: GuestCheck): string | undefined {
+  #verdictOn(vmid: number, sighting: Sighting | undefined, check: GuestAccessCheck): string | undefined {
     if (!sighting) return undefined;
     const mac = check.mac ?? this.#records.byVmid.get(vmid)?.at(-1)?.grant.identity;
     const { closings, findings, owners } = this.#judge(vmid, { users: sighting.users, mac }, check, false);
@@ -228,7 +239,7 @@ class Round {
     if (cause !== 'look')
       Object.assign(check, { pause: nextPause(cause === 'news' ? undefined : check.pause, now), hadTurn: [] });
     check.triedAt = now;
-    check.start = { node: guest.node, at: startOf(guest, now), isChecked: !hasStarted };
+    check.start = { node: guest.node, at: bootTimeOf(guest, now), isChecked: !hasStarted };
     if ('failed' in read) return this.#noteUnread(visit, read.failed, hasStarted);
 
     const verdict = this.#judge(guest.vmid, read.value, check, hasStarted);
@@ -264,7 +275,7 @@ class Round {
     if (alerts) check.problem ??= { ...unreadProblem(guest, why, hasEnd), showAt: this.#now + PATIENCE_MS };
   }
 
-  async #readResult(guest: Guest, check: GuestCheck, { closings }: Verdict): Promise<void> {
+  async #readResult(guest: Guest, check: GuestAccessCheck, { closings }: AccessVerdict): Promise<void> {
     const { asked } = check;
     check.asked = undefined;
     check.closers = closings.length > 0 ? [...new Set(closings.map(({ by }) => by))] : undefined;
@@ -275,7 +286,7 @@ class Round {
   }
 
   /** Asks for this schedule's closings, and resolves whether something is under way that has not failed before. */
-  async #takeTurn(guest: Guest, check: GuestCheck, closings: readonly Closing[], users: readonly CtUser[]) {
+  async #takeTurn(guest: Guest, check: GuestAccessCheck, closings: readonly Closing[], users: readonly CtUser[]) {
     const { hadTurn = [] } = check;
     const isNight = this.#schedule === NIGHTLY;
     const own = closings.filter(({ by }) => by === this.#schedule);

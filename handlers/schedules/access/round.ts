@@ -1,7 +1,7 @@
 import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
 import { ACCESS_SCHEDULES } from '../../../src/core/people/access-schedules.ts';
 import { endOfPeriod, type GrantPeriod, isRecorded } from '../../ssh/grants/history.ts';
-import type { Closer, GuestCheck } from '../../ssh/grants/memories.ts';
+import type { Closer, GuestAccessCheck } from '../../ssh/grants/memories.ts';
 
 /** Decides what a round of the loop follows, whom it reads first, and when it alerts. Times are epoch milliseconds. */
 
@@ -24,7 +24,7 @@ export function endsToFollow(
 }
 
 /** Picks, of the guests that are due, those that this round reads. Whoever has waited longest comes first. */
-export function visitsInTurn<Visit extends { readonly check: GuestCheck; readonly ends: readonly GrantPeriod[] }>(
+export function visitsInTurn<Visit extends { readonly check: GuestAccessCheck; readonly ends: readonly GrantPeriod[] }>(
   due: readonly Visit[],
   schedule: Closer,
 ): readonly Visit[] {
@@ -53,7 +53,7 @@ export function judgeUnread({ hadGrant, hasProblem, hasStarted, hasEnd, uptime }
 
 /** Whether a closing is under way that has not failed before. `runs` says whether a schedule is switched on. */
 export function isClosingUnderWay(
-  { closers = [], hadTurn, pause, asked, whyNotClosed }: GuestCheck,
+  { closers = [], hadTurn, pause, asked, whyNotClosed }: GuestAccessCheck,
   { schedule, now, runs }: { schedule: Closer; now: number; runs: (schedule: Closer) => boolean },
 ): boolean {
   // Another schedule comes within the minute, unless the site has given it other times.

@@ -3,7 +3,7 @@ import { DAY, MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
 /** Decides when a snapshot that was not taken is worth a notice, and when a new one. Times are epoch milliseconds. */
 
 /** A busy guest may miss its snapshot for a while, `since` then, before that is a problem. */
-export const isOverdue = (since: number, now: number): boolean => now - since >= toMs(45 * MINUTE);
+export const isMissedTooLong = (since: number, now: number): boolean => now - since >= toMs(45 * MINUTE);
 
 export interface ProblemNotice {
   readonly key: string;

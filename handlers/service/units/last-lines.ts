@@ -1,4 +1,4 @@
-import { defineOption, wholeNumber } from '../../options/index.ts';
+import { defineOption, wholeNumberBetween } from '../../options/index.ts';
 
 /** Every platform shows a block of this many characters whole. A longer one would lose its end, which matters most. */
 const MAX_BLOCK_LENGTH = 2000;
@@ -16,7 +16,7 @@ export function lastLinesForCard(lines: readonly string[]): readonly string[] {
 export const pagesBackOption = defineOption({
   summary: 'How many pages to go back from the end; default: 0',
   example: 'back:1',
-  ...wholeNumber('a number of pages', 0, 99),
+  ...wholeNumberBetween('a number of pages', 0, 99),
 });
 
 /** Pages are counted from the end, where the cause of a failure is. Beyond the first page, that one is given. */

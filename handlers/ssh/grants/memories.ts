@@ -59,7 +59,7 @@ const guestCheckSchema = z.object({
   /** It is not listed, and the bot asks whether it is gone. */
   absence: pauseSchema.optional(),
 });
-export type GuestCheck = z.infer<typeof guestCheckSchema>;
+export type GuestAccessCheck = z.infer<typeof guestCheckSchema>;
 
 export const accessMemorySchema = z.object({
   /** The first round. An account whose grant ended earlier may be in use, so it stays open until a person closes it. */

@@ -8,7 +8,7 @@ import { improvementText } from '../../../src/core/systems/systems.ts';
 import { asCode, cardText, cardTextAsString, cardTimeNear, untyped } from '../../../src/core/text/card-text.ts';
 import { countOf, formatAge, linesAtMost, listAtMost } from '../../../src/core/text/format.ts';
 import { joinText } from '../../../src/core/text/parts.ts';
-import { GRADE_TONES, needsAttention, type SystemStatus, statusLine } from './grades.ts';
+import { GRADE_TONES, needsAttention, type SystemStatus, systemStatusLine } from './grades.ts';
 import { SYSTEM_DESCRIPTIONS } from './names.ts';
 
 /** The card of `system show`: the gravest trouble in full, some more by name, then the state of the rest. */
@@ -41,7 +41,7 @@ export function systemCard(statuses: readonly SystemStatus[], visible: Visible, 
   lines.push(...linesAtMost(unknown, MAX.unknown));
   for (const status of statuses) {
     const { report } = status;
-    if (isJoint || report !== worst.report) lines.push(statusLine(status));
+    if (isJoint || report !== worst.report) lines.push(systemStatusLine(status));
     lines.push(...linesAtMost(report.lines ?? [], MAX.lines));
   }
 

@@ -124,7 +124,7 @@ const STATUS_WORDS = new RegExp(
 );
 
 /** A report words its state for a title. In a line, bold takes the place of the capitals. */
-export function statusLine({ report, says, grade }: SystemStatus): CardText {
+export function systemStatusLine({ report, says, grade }: SystemStatus): CardText {
   const state = says.replace(STATUS_WORDS, (word) => word.toLowerCase());
   return cardText`${report.title}: ${needsAttention(grade) ? bold(state) : state}`;
 }

@@ -12,7 +12,7 @@ import {
 } from '../../core/chat/platforms.ts';
 import { rolesGiving } from '../../core/people/roles.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
-import { mentionsOnPlatform, placeOfSetting, sharedPlaces } from '../../messages/places.ts';
+import { mentionsOnPlatform, placeOfChannelSetting, sharedPlaces } from '../../messages/places.ts';
 import { missingAlertChannelFindings } from '../missing-alert-channels.ts';
 import { type DoctorCheck, failedFinding, okFinding } from './run-and-print.ts';
 
@@ -21,7 +21,10 @@ function configuredChannels(config: Config): readonly string[] {
   const { chat } = config.audit.anchor;
   const places = clusters.flatMap(({ alerts, approvals }) => [...alerts, ...(approvals.shownIn ?? [])]);
   if (chat) places.push(chat);
-  return [...clusters.flatMap((cluster) => cluster.channels), ...places.map((place) => placeOfSetting(place).channel)];
+  return [
+    ...clusters.flatMap((cluster) => cluster.channels),
+    ...places.map((place) => placeOfChannelSetting(place).channel),
+  ];
 }
 
 export function configuredChannelsOn(service: ChatService, config: Config): readonly string[] {

@@ -5,7 +5,7 @@ import type { Config } from '../../config/schema.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
 import { readEarlierFolders } from '../systemd/earlier-folders.ts';
 import { serviceWithConfig } from '../systemd/installed.ts';
-import { findLeftovers, SEARCHED_FOLDERS } from '../systemd/leftovers.ts';
+import { findServiceLeftovers, SEARCHED_FOLDERS } from '../systemd/leftovers.ts';
 import { servicePlaces } from '../systemd/places.ts';
 import { launcherBehind, quoteIfNeeded, sudoLine } from '../systemd/program.ts';
 import { howToRunThisProgram, readLogOf, readUnitState, versionReportedIn } from '../systemd/running.ts';
@@ -76,7 +76,7 @@ function oldFileFindings(file: string, config: Config): DoctorFinding[] {
     paths.length === 0
       ? []
       : [warningFinding(about, says, `${condition}: sudo rm ${paths.map(quoteIfNeeded).join(' ')}`)];
-  const findings = findLeftovers(file, config).flatMap(({ folder, unused, shared }) => [
+  const findings = findServiceLeftovers(file, config).flatMap(({ folder, unused, shared }) => [
     ...deleting(`${folder} holds secrets or data of an earlier set-up`, 'unless you need them elsewhere', unused),
     ...deleting(`a config in ${folder} has secrets of this bot`, 'unless a second bot runs there', shared),
   ]);

@@ -41,7 +41,7 @@ export interface Leftovers {
 /** A shorter value could stand in another file by chance. */
 const SHORTEST_SECRET = 12;
 
-export function findLeftovers(configFile: string, config: Config): readonly Leftovers[] {
+export function findServiceLeftovers(configFile: string, config: Config): readonly Leftovers[] {
   const file = resolve(configFile);
   const secrets = writtenValuesIn(config)
     .flatMap(({ value, setting }) => (setting.writeOnly && typeof value === 'string' ? [value.trim()] : []))

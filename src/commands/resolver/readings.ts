@@ -12,7 +12,7 @@ import {
   isAmong,
   isNegation,
   isUnknown,
-  type KnownGuest,
+  type NameableGuest,
   type Names,
   namesSomething,
   type Word,
@@ -96,7 +96,7 @@ function hasCue(words: readonly Word[], { terms, excluded }: Cue): boolean {
 }
 
 /** `102 wiki on ovh1` says the same three times, but `wiki and ovh1` names two targets. */
-function dropRepetitionsOfGuest({ free }: Placement, words: readonly Word[], guest: KnownGuest): void {
+function dropRepetitionsOfGuest({ free }: Placement, words: readonly Word[], guest: NameableGuest): void {
   const saysWhere = (word: Word) =>
     /^(?:on|off?|from|at|in|node|host)$/.test(words[words.indexOf(word) - 1]?.lower ?? '');
   for (const word of free) {
@@ -110,7 +110,7 @@ function turnChangesIntoSizes(
   placement: Placement,
   entry: LexiconEntry,
   words: readonly Word[],
-  guest: KnownGuest | undefined,
+  guest: NameableGuest | undefined,
 ): void {
   if (!entry.command.shortFor) return;
   const { options } = placement;
@@ -180,12 +180,12 @@ function fillDefaults(placement: Placement, { command, slots }: LexiconEntry, { 
 }
 
 /** If 200 is a VM, the slip in `ct stop 200` may be the number. */
-const namesOtherType = (words: readonly Word[], guest: KnownGuest | undefined): boolean =>
+const namesOtherType = (words: readonly Word[], guest: NameableGuest | undefined): boolean =>
   guest !== undefined &&
   words.some(({ lower }) => (guest.type === 'lxc' ? /^(?:vm|qm)\d*$/ : /^(?:p?ct|lxc|container)\d*$/).test(lower));
 
 /** A guest and a node name one replication job. Returns false if none is known, since the guest alone means another. */
-function chooseJob({ free, options }: Placement, slot: Slot, guest: KnownGuest, names: Names): boolean {
+function chooseJob({ free, options }: Placement, slot: Slot, guest: NameableGuest, names: Names): boolean {
   const target = [...free].find((word) => word.names.node);
   if (!target) return true;
   const job = names.listed.replication?.find(
@@ -244,7 +244,7 @@ function proposeValues(
   { free, options }: Placement,
   { slots }: LexiconEntry,
   words: readonly Word[],
-  guest: KnownGuest | undefined,
+  guest: NameableGuest | undefined,
   names: Names,
 ): readonly Variant[] | undefined {
   const [slot, ...otherGaps] = slots.filter(({ name }) => options[name] === '');
@@ -266,7 +266,7 @@ function proposeValues(
   }));
 }
 
-function choicesFor({ kind }: Slot, guest: KnownGuest | undefined, names: Names): readonly CompletionChoice[] {
+function choicesFor({ kind }: Slot, guest: NameableGuest | undefined, names: Names): readonly CompletionChoice[] {
   if (kind === 'storage' || kind === 'replication') return [];
   if (kind !== 'node') return names.listed[kind as ListedKind] ?? [];
   const others = guest?.neighbours.filter((node) => node !== guest.node) ?? [];

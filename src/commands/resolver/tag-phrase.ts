@@ -1,6 +1,6 @@
-import type { KnownGuest, TypedWord } from './words.ts';
+import type { NameableGuest, TypedWord } from './words.ts';
 
-const KINDS: readonly (readonly [RegExp, readonly KnownGuest['type'][]])[] = [
+const KINDS: readonly (readonly [RegExp, readonly NameableGuest['type'][]])[] = [
   [/^vms$/i, ['qemu']],
   [/^(?:cts|lxcs|containers)$/i, ['lxc']],
   [/^(?:guests|machines|servers)$/i, ['lxc', 'qemu']],
@@ -10,7 +10,7 @@ const KINDS: readonly (readonly [RegExp, readonly KnownGuest['type'][]])[] = [
  * Reads `all windows vms` as `tag:windows`, if such guests have that tag. A tag selects both kinds of guest, so where the
  * other kind has it too, the guests that are meant are listed instead.
  */
-export function withTagPhrase(words: readonly TypedWord[], guests: readonly KnownGuest[]): readonly TypedWord[] {
+export function withTagPhrase(words: readonly TypedWord[], guests: readonly NameableGuest[]): readonly TypedWord[] {
   for (const [at, word] of words.entries()) {
     const types = KINDS.find(([noun]) => noun.test(words[at + 1]?.text ?? ''))?.[1];
     const start = /^(?:the|my|our)$/i.test(words[at - 1]?.text ?? '') ? at - 2 : at - 1;
@@ -30,7 +30,7 @@ export function withTagPhrase(words: readonly TypedWord[], guests: readonly Know
 }
 
 /** In `which vms run windows` and `list the prod containers`, the tag narrows the list. */
-function withTagInQuestion(words: readonly TypedWord[], guests: readonly KnownGuest[]): readonly TypedWord[] {
+function withTagInQuestion(words: readonly TypedWord[], guests: readonly NameableGuest[]): readonly TypedWord[] {
   const texts = words.map(({ text }) => text.toLowerCase());
   const noun = texts.findIndex((text) => KINDS.some(([kind]) => kind.test(text)));
   if (noun < 0 || !/^(?:which|what|list|show|how)$/.test(texts[0] ?? '') || words.some(({ label }) => label))

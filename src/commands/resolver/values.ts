@@ -2,7 +2,7 @@ import type { DiskSize } from '../../core/cluster/guest-settings.ts';
 import type { ValueKind } from '../../core/commands/vocabulary.ts';
 import { meansNoEnd, readDuration } from '../../core/text/read-duration.ts';
 import type { Slot } from './lexicon.ts';
-import type { KnownGuest, Word } from './words.ts';
+import type { NameableGuest, Word } from './words.ts';
 
 /** This file decides whether some neighbouring words are evidently a value for an option. */
 
@@ -105,7 +105,7 @@ export function resultingSize(
   slot: Slot,
   value: string,
   words: readonly Word[],
-  guest: KnownGuest | undefined,
+  guest: NameableGuest | undefined,
 ): string {
   const reasonAt = words.findIndex(({ label }) => label === 'reason');
   const ownWords = reasonAt < 0 ? words : words.slice(0, reasonAt);

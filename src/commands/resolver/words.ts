@@ -10,7 +10,7 @@ import type { Lexicon } from './lexicon.ts';
 
 /** This file finds all that each word of a line may be. Only a reading decides between them. */
 
-export interface KnownGuest extends GuestRef {
+export interface NameableGuest extends GuestRef {
   /** The nodes of its cluster that are online. */
   readonly neighbours: readonly string[];
   readonly tags?: readonly string[];
@@ -20,7 +20,7 @@ export interface KnownGuest extends GuestRef {
 
 /** What the person who typed the line may see. To the resolver, a hidden name is like any unknown word. */
 export interface Names {
-  readonly guests: readonly KnownGuest[];
+  readonly guests: readonly NameableGuest[];
   readonly nodes: readonly string[];
   /** The newest comes first. */
   readonly listed: Partial<Record<ListedKind, readonly CompletionChoice[]>>;
@@ -51,7 +51,7 @@ export interface Word extends TypedWord {
   readonly mayBeName: boolean;
   readonly hasKnownLabel: boolean;
   readonly names: Values;
-  readonly guest: KnownGuest | undefined;
+  readonly guest: NameableGuest | undefined;
   /** What an unknown word would be or name without its typo. */
   readonly nearForm?: string | undefined;
   readonly nearNames?: Values;
@@ -142,7 +142,7 @@ function splitCompound(word: TypedWord): readonly TypedWord[] {
 const plainWord = (text: string): TypedWord => ({ typed: text, text });
 
 /** Finds a guest by its name or number, also as in `CT102`, `ct:102` and `#102`. */
-export function guestNamed<G extends KnownGuest>(text: string, guests: readonly G[]): G | undefined {
+export function guestNamed<G extends NameableGuest>(text: string, guests: readonly G[]): G | undefined {
   const lower = text.toLowerCase();
   const number = Number(/^(?:(?:ct|vm|lxc)[ :/-]?|#)?(\d+)$/.exec(lower)?.[1]);
   return guests.find(({ name }) => name.toLowerCase() === lower) ?? guests.find(({ vmid }) => vmid === number);

@@ -4,7 +4,7 @@ import { type Incident, withoutAge } from './incident.ts';
 import { openMembers } from './members.ts';
 import { type News, NO_LONGER_SEEN } from './news.ts';
 import type { ClosedFor } from './news-facts.ts';
-import { hasTrait, isKind, isKnownKind } from './news-kinds.ts';
+import { isKind, isKnownKind, kindHasTrait } from './news-kinds.ts';
 
 /** “This is expected…” closes an alert about a past event, such as a cancelled backup, instead of silencing it. */
 export const isAboutPastEvent = (alert: Pick<Incident, 'news'>): boolean =>
@@ -13,9 +13,9 @@ export const isAboutPastEvent = (alert: Pick<Incident, 'news'>): boolean =>
       facts?.isUncheckable ||
       // A later release has raised it, and no detector of this one will end it.
       !isKnownKind(kind) ||
-      hasTrait(kind, 'failedRun') ||
+      kindHasTrait(kind, 'failedRun') ||
       isKind(kind, 'backup-succeeded-with-warnings', 'guest-out-of-memory') ||
-      (hasTrait(kind, 'oneOff') && facts?.disk === undefined && !facts?.stillDown),
+      (kindHasTrait(kind, 'oneOff') && facts?.disk === undefined && !facts?.stillDown),
   );
 
 /**

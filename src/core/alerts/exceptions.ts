@@ -1,6 +1,6 @@
 import { DAY, MINUTE, toMs } from '../basics/time-units.ts';
 import type { AcceptedState, Exception, ExceptionSubject, Expectation } from './exception-record.ts';
-import { hasTrait, isKind, kindInfo, kindWithAliases, type NewsKind } from './news-kinds.ts';
+import { isKind, kindHasTrait, kindInfo, kindWithAliases, type NewsKind } from './news-kinds.ts';
 import type { Outcome } from './outcome.ts';
 import { isKeyOf, type JudgedAlert, type Problem, problemOfOutcome, problemsOfAlert } from './problems.ts';
 import { type Seen, whatWasSeen } from './seen-states.ts';
@@ -77,7 +77,7 @@ function judge(exception: Exception, problem: Problem): Verdict | undefined {
 /** A node's kinds do not count as typed, since a failover is told in the alert of its node. */
 function mustBeTold(exception: Exception, problem: Problem, seen: Seen | undefined): boolean {
   if (problem.alwaysTold.length === 0) return false;
-  if (!seen || hasTrait(problem.kind, 'unsilenceable')) return true;
+  if (!seen || kindHasTrait(problem.kind, 'unsilenceable')) return true;
   const isTyped = exception.kind === problem.kind && kindInfo(problem.kind).topic !== 'node';
   // A node that HA is about to reset is no past event that somebody could have taken note of.
   return !isTyped && (problem.kind === 'quorum-lost' || !wasToldBefore(seen, problem));
@@ -135,7 +135,7 @@ export function isAbout(subject: ExceptionSubject, problem: Problem): boolean {
 
 /** Whether it says that a node may be off, and not only that something on that node may be wrong. */
 export const allowsAbsentNode = ({ node, vmid, storage, job, alerts, kind }: ExceptionSubject): boolean =>
-  node !== undefined && (vmid ?? storage ?? job ?? alerts) === undefined && (!kind || hasTrait(kind, 'nodeAway'));
+  node !== undefined && (vmid ?? storage ?? job ?? alerts) === undefined && (!kind || kindHasTrait(kind, 'nodeAway'));
 
 export const allowsAbsentStorage = ({ storage, datastore, vmid, job, alerts, kind }: ExceptionSubject): boolean =>
   (storage ?? datastore) !== undefined &&

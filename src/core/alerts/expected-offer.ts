@@ -1,7 +1,7 @@
 import type { CommandOffer } from '../chat/card.ts';
 import { isAboutPastEvent } from './closing.ts';
 import type { Incident } from './incident.ts';
-import { hasTrait, isKind } from './news-kinds.ts';
+import { isKind, kindHasTrait } from './news-kinds.ts';
 import { type Problem, problemsOfAlert } from './problems.ts';
 
 export const EXPECTED_LABEL = 'This is expected…';
@@ -24,7 +24,7 @@ export function titleOfMarking(alert: Incident): string | undefined {
 /** The button with which a person accepts an alert, if there is anything to accept. A past event has no end to ask for. */
 export function expectedOffers(alert: Incident, label = expectedLabelOf(alert)): readonly CommandOffer[] {
   const { id, state, heldFor, kind } = alert;
-  if (isKind(kind, 'test', 'schedule-blocked') || hasTrait(kind, 'unsilenceable')) return [];
+  if (isKind(kind, 'test', 'schedule-blocked') || kindHasTrait(kind, 'unsilenceable')) return [];
   if (heldFor === 'silenced' || (state !== 'open' && whyNoHabit(alert))) return [];
   const isClosing = state === 'open' && isAboutPastEvent(alert);
   const asked: CommandOffer['options'] = kind === 'guest-twin-runs' ? { for: '' } : { for: '', regular: '' };

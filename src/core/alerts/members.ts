@@ -1,6 +1,6 @@
 import type { Incident } from './incident.ts';
 import type { News } from './news.ts';
-import { hasTrait } from './news-kinds.ts';
+import { kindHasTrait } from './news-kinds.ts';
 
 export const hasMember = ({ key, news }: Incident, memberKey: string): boolean =>
   key === memberKey || news.some(({ incident }) => incident === memberKey);
@@ -10,7 +10,7 @@ export function openMembers({ news }: Pick<Incident, 'news'>): readonly News[] {
   return newestPerMember(news).filter(({ phase }) => phase !== 'ends');
 }
 
-const isOpenFailedRun = ({ kind, phase }: News): boolean => hasTrait(kind, 'failedRun') && phase !== 'ends';
+const isOpenFailedRun = ({ kind, phase }: News): boolean => kindHasTrait(kind, 'failedRun') && phase !== 'ends';
 
 /** Returns the newest news of each member, oldest member first. Notes are skipped: they say nothing about its state. */
 export function newestPerMember(history: readonly News[]): readonly News[] {

@@ -14,7 +14,7 @@ export interface GuestWithoutBackupJob extends GuestName {
   readonly disabledJob?: string;
 }
 
-export interface GuestChange extends GuestName {
+export interface ObservedGuestChange extends GuestName {
   /** A `short-lived` guest was destroyed before it was ever listed, and a `discarded` one before it was finished. */
   readonly what: 'created' | 'destroyed' | 'short-lived' | 'discarded';
   /** The Proxmox user, with the token. Where several made clones at the same time, it was one of these. */
@@ -163,7 +163,7 @@ export interface FactsByTopic {
   storage: SystemFacts & { server?: string };
   system: SystemFacts;
   guest: SystemFacts & NodeFacts;
-  other: FailureFacts & { count?: number; disk?: string; change?: GuestChange };
+  other: FailureFacts & { count?: number; disk?: string; change?: ObservedGuestChange };
 }
 
 type AllOf<U> = (U extends unknown ? (one: U) => void : never) extends (all: infer I) => void ? I : never;

@@ -2,7 +2,7 @@ import { DAY, MINUTE, toMs, toSeconds } from '../basics/time-units.ts';
 import { type Absence, type AcceptedState, type Exception, isOngoing, isSpent } from './exception-record.ts';
 import type { Incident } from './incident.ts';
 import type { News } from './news.ts';
-import { hasTrait, isKind, kindInfo, type NewsKind } from './news-kinds.ts';
+import { isKind, kindHasTrait, kindInfo, type NewsKind } from './news-kinds.ts';
 import { type Problem, stateOf } from './problems.ts';
 import { hasGuests, isStorageAbsence, type Seen } from './seen-states.ts';
 import { exceeds } from './severity.ts';
@@ -111,7 +111,7 @@ function hasOtherReason({ own }: Seen, { kind, reasons = [] }: Problem): boolean
 
 /** An outcome has no exact kind, and a failover goes through several. For these, any state with their key counts. */
 function isNewFault(seen: readonly AcceptedState[], problem: Problem): boolean {
-  const isAnyKind = !problem.news || problem.alwaysTold.length > 0 || hasTrait(problem.kind, 'followUp');
+  const isAnyKind = !problem.news || problem.alwaysTold.length > 0 || kindHasTrait(problem.kind, 'followUp');
   return isOtherGuest(seen, problem) || !seen.some(({ kind }) => isAnyKind || kind === problem.kind);
 }
 

@@ -5,7 +5,7 @@ import { mapWithLimit } from '../waiting/slices.ts';
 import type { ClusterReader, Guest, GuestDetail } from './cluster.ts';
 import { reachableAddresses } from './networks.ts';
 import { isHostOf } from './storage-servers.ts';
-import { type AgentWays, askGuestAgent } from './vm-addresses.ts';
+import { type AgentWays, askAgentForAddresses } from './vm-addresses.ts';
 
 /** Finds the node or the guest that has the address or the name of a storage's server. */
 
@@ -89,6 +89,6 @@ async function readAddressesInside(guest: GuestDetail, sources: Sources): Promis
     const interfaces = await ifReadable(() => sources.reader.containerInterfaces(guest));
     return interfaces && unset.flatMap(({ name }) => reachableAddresses(interfaces, name));
   }
-  const reported = await askGuestAgent(guest, sources);
+  const reported = await askAgentForAddresses(guest, sources);
   return 'value' in reported ? reported.value : undefined;
 }

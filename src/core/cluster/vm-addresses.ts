@@ -62,7 +62,7 @@ export interface AgentWays {
  * Finds the addresses of a running VM for a card. The token comes first, since it is quicker and also learns those of
  * IPv6. The node's program asks where the token may not, and around a freeze.
  */
-export async function askGuestAgent(vm: GuestDetail, { reader, nodes }: AgentWays): Promise<AgentAddresses> {
+export async function askAgentForAddresses(vm: GuestDetail, { reader, nodes }: AgentWays): Promise<AgentAddresses> {
   if (!vm.hasAgent) return { failed: 'QEMU Guest Agent is off in its options' };
   const askByToken = async (): Promise<AgentAddresses | 'not allowed'> => {
     try {

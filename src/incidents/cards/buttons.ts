@@ -3,7 +3,7 @@ import type { Escalation, Incident } from '../../core/alerts/incident.ts';
 import { applyOrdersToNews } from '../../core/alerts/keep-off.ts';
 import { guestsWithProblem, openMembers } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
-import { hasTrait, isKind, kindInfo } from '../../core/alerts/news-kinds.ts';
+import { isKind, kindHasTrait, kindInfo } from '../../core/alerts/news-kinds.ts';
 import { toSeconds } from '../../core/basics/time-units.ts';
 import type { CommandOffer } from '../../core/chat/card.ts';
 import { MAX_GUESTS_PER_REQUEST } from '../../core/commands/guest-selection.ts';
@@ -75,7 +75,8 @@ export function incidentOffers(
     isOutage && [...offers, ...recoverGuestOffers(incident)].some(({ command }) => command !== 'quorum');
   if (!acknowledged) offers.push({ label: ACKNOWLEDGE_LABEL, command: 'alert ack', options: { id } });
   const isSnoozed = snoozed && snoozed.until > scene.now;
-  if (!isSnoozed && !hasTrait(incident.kind, 'unsilenceable')) offers.push(...inDetailsIf(isOutage, snoozeOffers(id)));
+  if (!isSnoozed && !kindHasTrait(incident.kind, 'unsilenceable'))
+    offers.push(...inDetailsIf(isOutage, snoozeOffers(id)));
   return withProminentNextStep([...offers, ...inDetailsIf(hasNextStep, expectedOffers(incident))].filter(isAvailable));
 }
 

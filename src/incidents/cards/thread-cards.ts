@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { worded } from '../../core/alerts/advice.ts';
 import { type AdviceLine, type Incident, withoutAge } from '../../core/alerts/incident.ts';
 import type { News } from '../../core/alerts/news.ts';
-import { hasTrait, isKind } from '../../core/alerts/news-kinds.ts';
+import { isKind, kindHasTrait } from '../../core/alerts/news-kinds.ts';
 import type { Card } from '../../core/chat/card.ts';
 import { canonicalJson } from '../../core/plans/plan.ts';
 import { cardTextAsString } from '../../core/text/card-text.ts';
@@ -85,7 +85,7 @@ export function threadLineHash({ title, lines: _lines, advice: _advice, ...news 
   if (showsOnlyTitle(news)) return hash([incident, cardTextAsString(title)]);
   const subject = subjectInOutage(news);
   if (subject) return hash(subject);
-  if (!hasTrait(kind, 'failover') && kind !== 'replication-followup-of-failover') return hash(news);
+  if (!kindHasTrait(kind, 'failover') && kind !== 'replication-followup-of-failover') return hash(news);
   // A start that HA gives up on takes the place of the line that said that it had failed once.
   const subjectKind = kind === 'ha-failover-failed' ? 'ha-failover' : kind;
   return hash(

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import type { News } from '../../core/alerts/news.ts';
-import type { GuestChange } from '../../core/alerts/news-facts.ts';
-import { hasTrait } from '../../core/alerts/news-kinds.ts';
+import type { ObservedGuestChange } from '../../core/alerts/news-facts.ts';
+import { kindHasTrait } from '../../core/alerts/news-kinds.ts';
 import { keyShape } from '../../core/basics/key-shape.ts';
 import { canonicalJson } from '../../core/plans/plan.ts';
 import { cardTextAsString } from '../../core/text/card-text.ts';
@@ -24,7 +24,7 @@ export const dailyNotesSchema = z.strictObject({
   /** The key is the text of a backup warning, and the value lists the guests or nodes that had it. */
   warnings: z.record(z.string(), z.array(z.string())).optional(),
   /** What others have created or destroyed. Guests that came and went are only counted. */
-  guestChanges: z.array(z.custom<GuestChange>()).optional(),
+  guestChanges: z.array(z.custom<ObservedGuestChange>()).optional(),
   shortLived: z.number().optional(),
   /** Hashes of the newest news, so that one which arrives twice counts once. */
   seen: z.array(z.string()),
@@ -95,14 +95,14 @@ function withUpdate(updates: DailyNotes['updates'], news: News): DailyNotes['upd
 }
 
 function backedUpVmids({ kind, guest, guests }: News): readonly number[] {
-  if (!hasTrait(kind, 'goodRun') && kind !== 'backup-recent') return [];
+  if (!kindHasTrait(kind, 'goodRun') && kind !== 'backup-recent') return [];
   if (guests) return guests.map(({ vmid }) => vmid);
   return guest ? [guest.vmid] : [];
 }
 
 function withLine(before: DailyNotes['lines'], news: News): DailyNotes['lines'] {
   const lines = { ...before };
-  const isOnlyCounted = (hasTrait(news.kind, 'counted') && news.severity === 'info') || remarksOf(news).length > 0;
+  const isOnlyCounted = (kindHasTrait(news.kind, 'counted') && news.severity === 'info') || remarksOf(news).length > 0;
   if (!isOnlyCounted) {
     const key = LINE_KEY.of({ kind: news.kind, subject: [news.incident, news.guest?.vmid, news.startedAt].join('/') });
     lines[key] = reportLine(news);

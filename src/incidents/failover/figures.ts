@@ -43,7 +43,7 @@ export const fencedClaim = (node: string, at: number): EventClaim<'fenced'> => (
 const lossPart = ({ guest, dataLoss }: Pick<FailoverNews, 'guest' | 'dataLoss'>) =>
   describeDataLoss(guest.vmid, dataLoss);
 
-export function describeDowntime(move: FailoverNews): CardText {
+export function describeFailoverDowntime(move: FailoverNews): CardText {
   const { guest, to } = move;
   const downtime = downtimeOfNews(move);
   if (downtime === undefined) return `${vmidAndName(guest)} starts on ${to ?? 'another node'}`;
@@ -106,7 +106,7 @@ export function describeRecovery(
 }
 
 export function describeDowntimeAndLoss(move: FailoverNews): CardText {
-  return cardText`${describeDowntime(move)}, ${lossPart(move)}`;
+  return cardText`${describeFailoverDowntime(move)}, ${lossPart(move)}`;
 }
 
 export function summarizeLosses(moves: readonly FailoverNews[]): CardText {

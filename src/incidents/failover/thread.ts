@@ -1,7 +1,7 @@
 import { worded } from '../../core/alerts/advice.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
 import type { News } from '../../core/alerts/news.ts';
-import { hasTrait } from '../../core/alerts/news-kinds.ts';
+import { kindHasTrait } from '../../core/alerts/news-kinds.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { guestPart, guestsPart, joinText, vmidsIn } from '../../core/text/parts.ts';
@@ -17,7 +17,7 @@ const isWaitingJob = ({ kind, guest }: Reported): boolean =>
 export function subjectInOutage(news: Reported): readonly unknown[] | undefined {
   const { kind, incident, facts, startedAt = null } = news;
   if (isWaitingJob(news)) return [kind, incident];
-  if (!hasTrait(kind, 'nodeAway') || !facts) return undefined;
+  if (!kindHasTrait(kind, 'nodeAway') || !facts) return undefined;
   if (facts.state === undefined) return facts.recovered && [incident, 'recovered', startedAt];
   return facts.state === 'fenced' || facts.recovered ? [incident, kind, facts.state, startedAt] : undefined;
 }
@@ -25,7 +25,7 @@ export function subjectInOutage(news: Reported): readonly unknown[] | undefined 
 /** Splits a report of an outage into the state of its node, and the guests that people have started elsewhere. */
 export function splitOffRecovery(news: News): readonly News[] {
   const recovered = news.facts?.recovered ?? [];
-  if (!hasTrait(news.kind, 'nodeAway') || recovered.length === 0) return [news];
+  if (!kindHasTrait(news.kind, 'nodeAway') || recovered.length === 0) return [news];
   const isOfRecovery = (line: CardText) => recovered.some(({ vmid }) => vmidsIn(line).includes(vmid));
   const ofRecovery = news.lines.filter(isOfRecovery);
   if (ofRecovery.length === 0) return [news];

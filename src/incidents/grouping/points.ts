@@ -1,7 +1,7 @@
 import type { Escalation, Incident } from '../../core/alerts/incident.ts';
 import { guestsWithProblem } from '../../core/alerts/members.ts';
 import type { News, Severity } from '../../core/alerts/news.ts';
-import { hasTrait, kindInfo } from '../../core/alerts/news-kinds.ts';
+import { kindHasTrait, kindInfo } from '../../core/alerts/news-kinds.ts';
 import { SEVERITIES } from '../../core/alerts/severity.ts';
 import { hasSeverityAtLeast } from '../kinds.ts';
 import { isDataAtRisk, isSystemNews } from './system-groups.ts';
@@ -45,7 +45,7 @@ export const isAtLeastNow = ({ news }: Incident, minimum: Severity): boolean =>
 export function pointsOf(news: News): Point[] {
   const point = (why: Point['why'], name: string): Point => ({ why, name: `${news.incident} ${why} ${name}`, news });
   const severities = SEVERITIES.filter((severity) => hasSeverityAtLeast(news.severity, severity));
-  const partReason = hasTrait(news.kind, 'levels') ? 'worse' : 'new';
+  const partReason = kindHasTrait(news.kind, 'levels') ? 'worse' : 'new';
   return [
     ...severities.map((severity) => point('worse', severity)),
     ...(isDataAtRisk(news) ? [point('worse', 'data at risk')] : []),
@@ -57,7 +57,7 @@ export function pointsOf(news: News): Point[] {
 
 function problemNames(news: News): string[] {
   const { kind, guest } = news;
-  if (hasTrait(kind, 'followUp')) return [];
+  if (kindHasTrait(kind, 'followUp')) return [];
   // Guests that merely suffer from a pool or a node are not problems of their own.
   const isAboutGuests = guest !== undefined || kindInfo(kind).topic === 'backup' || kindInfo(kind).topic === 'guest';
   if (!isAboutGuests) return [kind];

@@ -1,7 +1,7 @@
 import { alertSince, type Incident, type Mute } from '../../core/alerts/incident.ts';
 import { hasMember } from '../../core/alerts/members.ts';
 import type { News, Severity } from '../../core/alerts/news.ts';
-import { hasTrait, isKind } from '../../core/alerts/news-kinds.ts';
+import { isKind, kindHasTrait } from '../../core/alerts/news-kinds.ts';
 import { HOUR, MINUTE, toMs } from '../../core/basics/time-units.ts';
 import { followsFromFailedBackups, haveOneCause } from '../grouping/causes.ts';
 import { FLAP_WINDOW_MS, GROUP_WINDOW_MS } from '../grouping/grouping.ts';
@@ -164,7 +164,7 @@ export function withRepeats(incident: Incident, resolved: readonly Incident[]): 
   const isUsual =
     (flaps >= POSTED_FLAPS || (posted.length >= POSTED_DROPS && severity !== 'critical')) &&
     currentPoints(incident).every((point) => known.has(point.name) && !isKeepOff(point)) &&
-    !news.some(({ kind }) => hasTrait(kind, 'failover'));
+    !news.some(({ kind }) => kindHasTrait(kind, 'failover'));
   const lengths = posted.slice(0, POSTED_FLAPS).map((other) => endOf(other) - other.openedAt);
   const usualUntil = isUsual ? outlastedAt(openedAt, lengths, severity) : undefined;
   const repeatOf = incident.repeatOf ?? (isUsual ? posted[0]?.id : undefined);

@@ -53,7 +53,7 @@ export function callsNobody({ alerts, lead }: CardView): boolean {
 }
 
 /** The offers say which command each button of the card stands for. */
-export interface CardWithOffers {
+export interface AlertCardWithOffers {
   readonly card: Card;
   readonly offers: readonly StoredOffer[];
 }

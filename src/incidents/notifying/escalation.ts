@@ -1,7 +1,7 @@
 import type { Escalation, Incident } from '../../core/alerts/incident.ts';
 import { openMembers } from '../../core/alerts/members.ts';
 import type { Severity } from '../../core/alerts/news.ts';
-import { hasTrait } from '../../core/alerts/news-kinds.ts';
+import { kindHasTrait } from '../../core/alerts/news-kinds.ts';
 import { severityRank } from '../../core/alerts/severity.ts';
 import { STORED_ADVICE } from '../../core/alerts/stored-news.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../../core/basics/time-units.ts';
@@ -75,7 +75,7 @@ export function isWorkOfRequest(
 
 /** A drive or a disk that has got better asks for less, which is no reason to notify. */
 function isImprovement({ why, news }: Point, before: Incident): boolean {
-  if (why !== 'asks' || !hasTrait(news.kind, 'levels')) return false;
+  if (why !== 'asks' || !kindHasTrait(news.kind, 'levels')) return false;
   const previous = openMembers(before).find(({ incident }) => incident === news.incident);
   return previous !== undefined && severityRank(news.severity) < severityRank(previous.severity);
 }

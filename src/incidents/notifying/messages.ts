@@ -33,7 +33,7 @@ import { withSpareOffers } from '../spare-offers.ts';
 import type { AlertCardContext } from '../subjects/subject.ts';
 import { alertToPost, visibleNews } from '../visible-incident.ts';
 import { CardDeliveries } from './card-deliveries.ts';
-import { type CardView, type CardWithOffers, callsNobody, sceneOf, withOffers } from './card-view.ts';
+import { type AlertCardWithOffers, type CardView, callsNobody, sceneOf, withOffers } from './card-view.ts';
 import { isEscalationAnswered, tellersOf } from './escalation.ts';
 import { FIRST_REMINDER_MS, reminderCard, remindersLeft } from './reminders.ts';
 
@@ -182,7 +182,7 @@ export class IncidentMessages {
   }
 
   /** Edits or posts the message of this key, unless it shows that card already. Says whether the outbox got the card. */
-  async #showIfChanged(key: string, { card, offers }: CardWithOffers, post?: Post): Promise<boolean> {
+  async #showIfChanged(key: string, { card, offers }: AlertCardWithOffers, post?: Post): Promise<boolean> {
     const { outbox, store } = this.#parts;
     const json = JSON.stringify(card);
     if (this.#shownCards.get(key) === json) return false;

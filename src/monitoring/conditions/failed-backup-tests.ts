@@ -89,7 +89,7 @@ function failedTestQueries({ failed }: Memory, { guests }: DetectorWorld): Syste
 }
 
 /** Whether another guest has got the number since the test. */
-export function isOfEarlierGuest(record: TestRecord, { macs }: Memory, { since }: BackupCoverageMemory): boolean {
+export function isTestOfEarlierGuest(record: TestRecord, { macs }: Memory, { since }: BackupCoverageMemory): boolean {
   const at = toSeconds(Math.max(record.testedAt ?? 0, record.unfinished?.at ?? 0));
   const seen = macs[record.vmid];
   const hasOtherMac = record.mac !== '' && seen !== undefined && seen.at > at && !isRecordOf(record, seen);

@@ -11,7 +11,10 @@ export const listsGuests = (endpoint: string): boolean => GUEST_LIST_PATH.test(p
 export const copiesBetween = (copies: readonly TestCopy[] = [], start: number, end: number) =>
   copies.filter(({ from, until = Infinity }) => Math.floor(from) <= end && start < until);
 
-export function withoutTestCopies(copies: readonly TestCopy[] | undefined, observation: Observation): Observation {
+export function answerWithoutTestCopies(
+  copies: readonly TestCopy[] | undefined,
+  observation: Observation,
+): Observation {
   const { at, data, endpoint } = observation;
   const present = copiesBetween(copies, at, Infinity);
   if (present.length === 0 || !Array.isArray(data) || !listsGuests(endpoint)) return observation;

@@ -3,17 +3,21 @@ import type { BackupStorage, KnownBackups, ServerPruneJob } from '../../core/bac
 import { MINUTE, toMs } from '../../core/basics/time-units.ts';
 import type { ClusterConnection, ClusterReader } from '../../core/cluster/cluster.ts';
 import { Failed, plainFailure, unlessFailed } from '../../core/failure.ts';
-import { backupsFrom, vmidOfBackup } from '../../core/pve/answers/storage.ts';
+import { backupsFrom, vmidOfBackupRow } from '../../core/pve/answers/storage.ts';
 import { listsOnlySomeBackups, mayListBackups } from '../../core/pve/token-privileges.ts';
 import { privilegesOfTable, type RightsTable } from '../../core/site/monitoring-rights.ts';
 import { ARCHIVE_LIST_PATH } from '../systems/backups/memory.ts';
 import { readServerPruneJobs } from './prune-jobs.ts';
-import { type BackupSources, type FoundRows, listFromBestSource } from './sources.ts';
+import { type BackupSources, type FoundBackupRows, listFromBestSource } from './sources.ts';
 import { BackupTaskLogs } from './task-logs.ts';
 
 type ListPlace = { readonly reader: ClusterReader; readonly node: string; readonly storage: string };
 
-const NO_SOURCE: FoundRows = { source: 'logs', rows: [], gap: { why: 'not all guests are listed', isOffline: false } };
+const NO_SOURCE: FoundBackupRows = {
+  source: 'logs',
+  rows: [],
+  gap: { why: 'not all guests are listed', isOffline: false },
+};
 
 /**
  * Proxmox lists only the backups that the token could also delete, and does not say that it leaves any out. This
@@ -24,14 +28,18 @@ export function withKnownBackups(connection: ClusterConnection, sources: BackupS
   const recentReader = readerKeptForAMinute(connection, sources);
 
   /** Returns what the list of Proxmox lacks, or undefined where that list is whole. */
-  async function findHiddenRows(place: ListPlace, isEmpty: boolean, isSlow = false): Promise<FoundRows | undefined> {
+  async function findHiddenRows(
+    place: ListPlace,
+    isEmpty: boolean,
+    isSlow = false,
+  ): Promise<FoundBackupRows | undefined> {
     const { reader, node, storage } = place;
     const rights = await reader.permissions();
     const ask = () => listFromBestSource({ ...sources, connection, logs, reader, node, isSlow }, storage);
     if (!listsOnlySomeBackups(rights, storage)) return isEmpty && !mayListBackups(rights, storage) ? ask() : undefined;
     const isListed = (vmid: number) => mayListBackups(rights, storage, vmid);
     const found = (await unlessFailed(ask)) ?? NO_SOURCE;
-    return { ...found, rows: found.rows.filter((row) => !isListed(vmidOfBackup(row) ?? 0)), isListed };
+    return { ...found, rows: found.rows.filter((row) => !isListed(vmidOfBackupRow(row) ?? 0)), isListed };
   }
 
   async function knownBackups(reader: ClusterReader, node: string, storage: string): Promise<KnownBackups> {

@@ -29,14 +29,14 @@ interface Asking extends BackupSources {
   readonly isSlow: boolean;
 }
 
-export interface FoundRows extends Pick<KnownBackups, 'source' | 'isListed'> {
+export interface FoundBackupRows extends Pick<KnownBackups, 'source' | 'isListed'> {
   /** They have the form of Proxmox's own list. */
   readonly rows: readonly StorageContentRow[];
   readonly gap?: LogGap;
 }
 
 /** Asks one source after the other until one answers. It throws Failed if none does. */
-export async function listFromBestSource(asking: Asking, storageId: string): Promise<FoundRows> {
+export async function listFromBestSource(asking: Asking, storageId: string): Promise<FoundBackupRows> {
   const { reader, servers, logs, node } = asking;
   const storage = (await reader.backupStorages()).find(({ id }) => id === storageId);
   if (!storage)

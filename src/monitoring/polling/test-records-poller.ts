@@ -6,7 +6,7 @@ import type { DetectorMemory } from '../all-detectors/index.ts';
 import { backupCoverageDetector } from '../conditions/backup-coverage.ts';
 import {
   failedBackupTestsDetector,
-  isOfEarlierGuest,
+  isTestOfEarlierGuest,
   TEST_RECORDS_ENDPOINT,
 } from '../conditions/failed-backup-tests.ts';
 
@@ -19,7 +19,7 @@ export function createTestRecordsPoller(parts: TestRecordParts, see: (answer: Ob
       memoryOf(memories, failedBackupTestsDetector),
       memoryOf(memories, backupCoverageDetector),
     ];
-    const records = await loadTestRecords(parts, cluster, (record) => isOfEarlierGuest(record, tests, coverage));
+    const records = await loadTestRecords(parts, cluster, (record) => isTestOfEarlierGuest(record, tests, coverage));
     const data = records.filter(({ vmid }) => vmid in world.guests);
     const text = JSON.stringify(data);
     if (text === shown || (data.length === 0 && tests.tested.length === 0)) return;

@@ -1,5 +1,5 @@
 import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
-import { hasTrait } from '../../core/alerts/news-kinds.ts';
+import { kindHasTrait } from '../../core/alerts/news-kinds.ts';
 import type { NodeOutage } from '../../core/commands/command.ts';
 import type { Store } from '../../core/store/store.ts';
 import { nodeOfAlertKey } from '../../incidents/kinds.ts';
@@ -35,7 +35,7 @@ export async function findOutageOfGuest(store: Pick<Store, 'incidents'>, cluster
     const node = nodeOfAlertKey(key);
     const aliveAt = lastOutageOfNode(news)?.aliveAt;
     const wasThere = news.some(
-      ({ kind, guests }) => hasTrait(kind, 'nodeAway') && guests?.some((guest) => guest.vmid === vmid),
+      ({ kind, guests }) => kindHasTrait(kind, 'nodeAway') && guests?.some((guest) => guest.vmid === vmid),
     );
     if (node !== undefined && aliveAt && wasThere) return { node, aliveAt };
   }

@@ -23,8 +23,8 @@ import { begunStepLines, isUndoStep, stepWarningLines } from '../cards/step-line
 import { fitFailureToCard } from '../cards/whole-plan.ts';
 import { capitalizeUnlessName } from '../refusal-cards.ts';
 import {
-  listGuests,
   listGuestsByState,
+  listMemberResults,
   type MemberResult,
   readMemberResults,
   wasRestoreStopped,
@@ -62,7 +62,7 @@ export function jointResultCard(
     done.length > MOST_TICKS && done.every(({ card }) => card.tone === 'good') && !isJointRecovery(request);
   const results = [warned, done.filter((guest) => !warned.includes(guest))]
     .flatMap((some) => [
-      ...(isFolded ? listGuests('Done', some) : resultTitles(some)),
+      ...(isFolded ? listMemberResults('Done', some) : resultTitles(some)),
       ...(summary ? [] : joinTexts(some, 'lines', guests.length)),
     ])
     .concat(summary?.lines ?? [])
@@ -103,7 +103,7 @@ export function jointResultCard(
 
   const text = [...problems, ...notes, ...results].map((line) => truncate(cardTextAsString(line), LONGEST_CARD_LINE));
   const lines = [
-    ...listGuests('Done, with warnings', warned),
+    ...listMemberResults('Done, with warnings', warned),
     ...listGuestsByState(guests.filter(({ vmid }) => !warned.some((guest) => guest.vmid === vmid))),
     ...leadingLinesWithin(text, ROOM_FOR_TEXT),
     cardText`… This card is shortened. Every step: ${asCode(`${scene.root}run show ${id}`)}`,

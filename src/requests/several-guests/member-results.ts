@@ -81,7 +81,7 @@ const MOST_NAMED = 7;
 const NUMBERS_PER_LINE = 50;
 
 /** Names every one of these guests after a heading. Of many it gives only the numbers. */
-export function listGuests(heading: string, guests: readonly MemberResult[]): readonly string[] {
+export function listMemberResults(heading: string, guests: readonly MemberResult[]): readonly string[] {
   const words = guests.map(({ label, vmid }) => (guests.length > MOST_NAMED ? vmid : label));
   const lines = Map.groupBy(words, (_, index) => Math.floor(index / NUMBERS_PER_LINE));
   return [...lines.values()].map((line) => `${heading}: ${line.join(', ')}`);
@@ -89,5 +89,5 @@ export function listGuests(heading: string, guests: readonly MemberResult[]): re
 
 export function listGuestsByState(guests: readonly MemberResult[]): readonly string[] {
   const byState = Map.groupBy(guests, ({ state }) => HEADINGS[state]);
-  return Object.values(HEADINGS).flatMap((heading) => listGuests(heading, byState.get(heading) ?? []));
+  return Object.values(HEADINGS).flatMap((heading) => listMemberResults(heading, byState.get(heading) ?? []));
 }

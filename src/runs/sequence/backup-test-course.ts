@@ -1,14 +1,14 @@
 import type { PlannedStep } from '../../core/plans/plan.ts';
-import type { TestCopy } from '../undo/test-copy.ts';
+import type { TestCopyCleanup } from '../undo/test-copy.ts';
 import type { CourseTools, StepInDoubt, UndoResult } from './run-course.ts';
 import { UsualCourse } from './usual-course.ts';
 
 /** A backup test has the usual order. Its copy is disposable, so every early end removes it, and none is left in doubt. */
 export class BackupTestCourse extends UsualCourse {
   override readonly isOfTest = true;
-  readonly #copy: TestCopy;
+  readonly #copy: TestCopyCleanup;
 
-  constructor(tools: CourseTools, copy: TestCopy) {
+  constructor(tools: CourseTools, copy: TestCopyCleanup) {
     super(tools);
     this.#copy = copy;
   }

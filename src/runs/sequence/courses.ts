@@ -1,7 +1,7 @@
 import { restoresInRecovery } from '../../core/operations/guest/recovery-calls.ts';
 import { lostClusterOf } from '../../core/recovery/lost-cluster.ts';
 import { isJointRecovery } from '../queue.ts';
-import { TestCopy } from '../undo/test-copy.ts';
+import { TestCopyCleanup } from '../undo/test-copy.ts';
 import { BackupTestCourse } from './backup-test-course.ts';
 import { LostClusterCourse } from './lost-cluster-course.ts';
 import { RecoveryCourse } from './recovery-course.ts';
@@ -15,7 +15,7 @@ export function courseOf(tools: CourseTools): RunCourse {
   const lost = lostClusterOf(request.plan);
   if (lost) return new LostClusterCourse(tools, lost);
   if (isJointRecovery(request) || restoresInRecovery(request.plan)) return new RecoveryCourse(tools);
-  const copy = TestCopy.of(tools.context, tools.journal);
+  const copy = TestCopyCleanup.of(tools.context, tools.journal);
   if (copy) return new BackupTestCourse(tools, copy);
   const { members, steps } = request.plan;
   const restoresSeveral = members !== undefined && steps.some(({ probe }) => probe.kind === 'guest-restored');

@@ -6,8 +6,8 @@ import { sparesOtherGuests } from './joint-recovery.ts';
 import { RecoveryTurns } from './recovery-turns.ts';
 import {
   type CourseTools,
-  describeAbsence,
   describeDoubts,
+  describeStopAfterAbsence,
   type EndRun,
   type StepInDoubt,
   type UndoResult,
@@ -59,7 +59,7 @@ export class RecoveryCourse extends UsualCourse {
   }
 
   override undoesAfterAbsence(why: string): string {
-    return describeAbsence(why);
+    return describeStopAfterAbsence(why);
   }
 
   /** The unknown result of a restore is settled by giving its guest back, so only the journal knows what is open. */

@@ -18,7 +18,7 @@ export function describeDoubts(doubts: readonly StepInDoubt[]): string {
   return `it is unknown whether ${doubts.map(({ planned }) => `"${planned.name}"`).join(', ')} took effect`;
 }
 
-export const describeAbsence = (why: string): string =>
+export const describeStopAfterAbsence = (why: string): string =>
   `${why}, so the rest was not begun: ask for it again if it is still wanted`;
 
 /** What a course asks of its run, which checks and sends each step in the same way for every command. */

@@ -24,14 +24,14 @@ export class RemovalPutOff extends Error {}
  * The copy of a backup test is disposable, so a test settles itself: it never ends in doubt, and removes its copy however
  * long the bot or the node was away.
  */
-export class TestCopy {
+export class TestCopyCleanup {
   readonly #place: GuestLocation;
   readonly #context: RunContext;
   readonly #journal: RunJournal;
 
-  static of(context: RunContext, journal: RunJournal): TestCopy | undefined {
+  static of(context: RunContext, journal: RunJournal): TestCopyCleanup | undefined {
     const place = context.request.command === BACKUP_TEST ? copyOfTest(context.request) : undefined;
-    return place && new TestCopy(place, context, journal);
+    return place && new TestCopyCleanup(place, context, journal);
   }
 
   private constructor({ node, type, vmid }: GuestLocation, context: RunContext, journal: RunJournal) {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type CardView, LIMITS, render } from '../../../adapters/web/render.ts';
+import { render, WEB_CARD_LIMITS, type WebCardView } from '../../../adapters/web/render.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
 import { truncate, visibleLine } from '../../../src/core/text/untrusted.ts';
 import { cardFullOf, cards, hostile, hostileTexts } from '../../support/fakes/sample-cards.ts';
@@ -16,17 +16,17 @@ const textsIn = (value: unknown): string[] =>
       : [];
 
 /** Everything the page relies on without looking. */
-function expectSound(view: CardView): void {
+function expectSound(view: WebCardView): void {
   for (const text of textsIn(view)) {
-    expect(text.length).toBeLessThanOrEqual(LIMITS.text);
+    expect(text.length).toBeLessThanOrEqual(WEB_CARD_LIMITS.text);
     expect(text).not.toMatch(hidden);
   }
   for (const text of [...textsIn({ ...view, code: [] })]) expect(text).not.toContain('\n');
-  expect(view.title.length).toBeLessThanOrEqual(LIMITS.title);
-  expect(view.lines.length).toBeLessThanOrEqual(LIMITS.lines);
-  expect(view.facts.length).toBeLessThanOrEqual(LIMITS.facts);
-  expect(view.code.length).toBeLessThanOrEqual(LIMITS.code);
-  expect(view.actions.length).toBeLessThanOrEqual(LIMITS.actions);
+  expect(view.title.length).toBeLessThanOrEqual(WEB_CARD_LIMITS.title);
+  expect(view.lines.length).toBeLessThanOrEqual(WEB_CARD_LIMITS.lines);
+  expect(view.facts.length).toBeLessThanOrEqual(WEB_CARD_LIMITS.facts);
+  expect(view.code.length).toBeLessThanOrEqual(WEB_CARD_LIMITS.code);
+  expect(view.actions.length).toBeLessThanOrEqual(WEB_CARD_LIMITS.actions);
   for (const { label } of view.actions) expect(label.trim()).not.toBe('');
   for (const row of view.table?.rows ?? []) expect(row).toHaveLength(view.table?.columns.length ?? 0);
   if (!view.progress) return;
@@ -48,8 +48,8 @@ describe('cards on the web page', () => {
       const view = render(card);
       expectSound(view);
       const whole = visibleLine(hostileTexts[name as keyof typeof hostileTexts]);
-      expect(view.lines[0]).toBe(truncate(whole, LIMITS.text));
-      expect(String(view.lines[0]).endsWith('…')).toBe(whole.length > LIMITS.text);
+      expect(view.lines[0]).toBe(truncate(whole, WEB_CARD_LIMITS.text));
+      expect(String(view.lines[0]).endsWith('…')).toBe(whole.length > WEB_CARD_LIMITS.text);
     },
   );
 

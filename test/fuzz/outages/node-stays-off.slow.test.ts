@@ -9,7 +9,7 @@ import {
 import { addBonds, setBondLeg } from '../../../adapters/simulator/systems/network.ts';
 import { addShare, setShareHanging } from '../../../adapters/simulator/systems/shares.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
-import { hasTrait } from '../../../src/core/alerts/news-kinds.ts';
+import { kindHasTrait } from '../../../src/core/alerts/news-kinds.ts';
 import { GIB } from '../../../src/core/basics/byte-units.ts';
 import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
 import { SEED, storyCount } from '../../support/setup/extent.ts';
@@ -101,7 +101,7 @@ class OffWorld extends StoryWorld {
     const lastOf = (key: string) => news.findLast(({ incident }) => incident === key)!;
     const keys = [...new Set(news.map(({ incident }) => incident))];
     const isOpen = ({ alert, phase, kind, facts }: (typeof news)[number]) =>
-      alert.state === 'open' && phase !== 'ends' && (!hasTrait(kind, 'oneOff') || facts?.stillDown);
+      alert.state === 'open' && phase !== 'ends' && (!kindHasTrait(kind, 'oneOff') || facts?.stillDown);
     return { news, open: keys.filter((key) => isOpen(lastOf(key))) };
   }
 }

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { type Membership, noteMemberships, readDepartures } from '../../../src/access/departures.ts';
+import { type ChatMembership, noteMemberships, readDepartures } from '../../../src/access/departures.ts';
 
-const here = (person: string, accounts = `slack:${person}`): Membership => ({ person, accounts, hasLeft: false });
-const gone = (person: string, accounts?: string): Membership => ({ ...here(person, accounts), hasLeft: true });
+const here = (person: string, accounts = `slack:${person}`): ChatMembership => ({ person, accounts, hasLeft: false });
+const gone = (person: string, accounts?: string): ChatMembership => ({ ...here(person, accounts), hasLeft: true });
 const HOUR = 3_600_000;
 
 // Each list is one hourly check. Somebody whose look-up has failed is not in it.
 // biome-ignore format: this is a table
-test.each<[string, Membership[][], string[]]>([
+test.each<[string, ChatMembership[][], string[]]>([
   ['one person who leaves', [[here('a'), here('b')], [gone('a'), here('b')], [gone('a')]], ['a at 1']],
   ['one who had left before the first check', [[gone('a'), here('b')]], ['a at 0']],
   ['nobody whose look-up fails', [[here('a')], []], []],

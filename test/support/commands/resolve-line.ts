@@ -5,14 +5,14 @@ import { makeRegistry } from '../../../src/commands/registry.ts';
 import { makeLexicon } from '../../../src/commands/resolver/lexicon.ts';
 import type { Reading } from '../../../src/commands/resolver/readings.ts';
 import { lineOf, resolveText } from '../../../src/commands/resolver/resolve.ts';
-import type { KnownGuest, Names } from '../../../src/commands/resolver/words.ts';
+import type { NameableGuest, Names } from '../../../src/commands/resolver/words.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 
 export const registry = makeRegistry(commands, ['demo'], sharedOptions);
 export const lexicon = makeLexicon(registry, vocabulary);
 
 const nodes = ['ovh1', 'ovh2', 'ovh3', 'ovh4'];
-const guest = (vmid: number, name: string, node: string, ...tags: string[]): KnownGuest => ({
+const guest = (vmid: number, name: string, node: string, ...tags: string[]): NameableGuest => ({
   tags,
   vmid,
   name,

@@ -20,7 +20,7 @@ import { withOldDisksKept } from '../../restore/set-aside.ts';
 import { doubtfulTwinFacts } from '../../restore/twin-backups.ts';
 import { planAroundOldDrive } from '../old-drive.ts';
 import { BACKUP_AGE, describeBackupAge, expectedRestoreSeconds } from '../plan-restore.ts';
-import { type Claim, placeRestore } from '../restore-place.ts';
+import { type ClaimOnNode, placeRestore } from '../restore-place.ts';
 import type { SpareIntent } from './intent.ts';
 import type { SpareRefusal } from './judge.ts';
 import { readSpareProspect, type SpareProspect } from './prospect.ts';
@@ -166,7 +166,7 @@ async function rehearseSettingTwinAside(
 async function withOldDrive(
   guest: Guest,
   twin: Omit<StoppedTwin, 'oldDriveRemoval'>,
-  place: Claim,
+  place: ClaimOnNode,
   prospect: SpareProspect,
   context: Context,
 ): Promise<StoppedTwin> {

@@ -22,7 +22,7 @@ export async function readLostCluster(name: string, context: PlanContext): Promi
   });
 }
 
-export interface Sighting {
+export interface LostClusterSighting {
   readonly seen: string | undefined;
   readonly vmids: readonly number[];
   /** When the cluster had last answered as the plan was approved. */
@@ -31,7 +31,7 @@ export interface Sighting {
 
 export async function assertClusterIsOff(
   lost: Pick<VisibleLastSeen, 'at' | 'name' | 'nodes'>,
-  { approvedLastSeenAt, seen, vmids }: Sighting,
+  { approvedLastSeenAt, seen, vmids }: LostClusterSighting,
   { clusters, monitored, reader }: Pick<PlanContext, 'clusters' | 'monitored' | 'reader'>,
 ): Promise<void> {
   const nodes = lost.nodes.map(({ name }) => name);

@@ -7,7 +7,7 @@ import { type ApiCall, type PlannedStep, RUN_MARKER } from '../../../../src/core
 import type { LostCluster } from '../../../../src/core/recovery/lost-cluster.ts';
 import type { SetAside } from '../../../../src/core/store/set-aside.ts';
 import { disksOnStorages, restoredDiskSetting } from '../../restore/copy-parameters.ts';
-import type { Claim } from '../restore-place.ts';
+import type { ClaimOnNode } from '../restore-place.ts';
 import { emptyDriveStep } from '../start-obstacles.ts';
 import type { SpareSource } from './backup.ts';
 
@@ -16,7 +16,7 @@ import type { SpareSource } from './backup.ts';
 export interface SpareWork extends Pick<SpareSource, 'archived' | 'backup'> {
   /** With the node and the pool that it gets. */
   readonly guest: Guest;
-  readonly place: Pick<Claim, 'disks'>;
+  readonly place: Pick<ClaimOnNode, 'disks'>;
   readonly lostIn: LostCluster;
   readonly description: string;
   /** These CD drives are emptied, since the node lacks their images. */

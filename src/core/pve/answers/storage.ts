@@ -59,7 +59,7 @@ export const StorageContentRow = z.object({
 export type StorageContentRow = z.output<typeof StorageContentRow>;
 
 /** Where the row names no guest, the name of the archive may. */
-export function vmidOfBackup(row: StorageContentRow): number | undefined {
+export function vmidOfBackupRow(row: StorageContentRow): number | undefined {
   if (row.vmid !== undefined) return row.vmid;
   const digits = /(?:vzdump-(?:lxc|qemu)-|backup\/(?:ct|vm)\/)(\d+)/.exec(row.volid)?.[1];
   return Number(digits) || undefined;
@@ -74,7 +74,7 @@ const isUnfinished = ({ volid, size }: StorageContentRow): boolean =>
 /** Every list of backups enters here. One that is unfinished, or whose guest is named nowhere, is left out. */
 export function backupsFrom(storage: string, rows: readonly StorageContentRow[]): readonly Backup[] {
   return rows.flatMap((row) => {
-    const vmid = vmidOfBackup(row);
+    const vmid = vmidOfBackupRow(row);
     if (vmid === undefined || isUnfinished(row)) return [];
     const state = row.verification?.state;
     return {

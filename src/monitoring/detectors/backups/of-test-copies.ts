@@ -1,7 +1,7 @@
 import { worded } from '../../../core/alerts/advice.ts';
 import type { DetectedNews } from '../../../core/alerts/news.ts';
 import { HOUR } from '../../../core/basics/time-units.ts';
-import { vmidOfBackup } from '../../../core/pve/answers/storage.ts';
+import { vmidOfBackupRow } from '../../../core/pve/answers/storage.ts';
 import { runInOneGo } from '../../../core/waiting/give-way.ts';
 import type { Detector } from '../../detection/detector.ts';
 import { copiesBetween } from '../../detection/test-copies.ts';
@@ -26,7 +26,7 @@ export const backupsOfTestCopiesDetector: Detector<Memory> = {
     const listed = runInOneGo(archiveRows.inSteps(data)).filter(
       (row) =>
         row.volid in found ||
-        copiesBetween(testCopies, row.ctime, row.ctime).some(({ vmid }) => vmid === vmidOfBackup(row)),
+        copiesBetween(testCopies, row.ctime, row.ctime).some(({ vmid }) => vmid === vmidOfBackupRow(row)),
     );
     for (const [volid, seen] of Object.entries(found))
       if (seen.endpoint === endpoint && !listed.some((row) => row.volid === volid)) delete found[volid];

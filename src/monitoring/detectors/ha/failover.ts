@@ -15,7 +15,7 @@ import { downtimeClaim, downtimeOf } from './downtime.ts';
 import { noteLateReplication } from './late-replication.ts';
 import type { HaContext, HaMemory, HaMove, HaServiceMemory, NodeMemory, RescueJob } from './memory.ts';
 import { guestOfSid } from './memory.ts';
-import { describeWhereDisksAre, findMissingDisks, type MissingDisks } from './missing-disks.ts';
+import { describeWhereDisksAre, findMissingDisks, type MissingDisksFact } from './missing-disks.ts';
 import { adviceAfterHaError, startErrorLines } from './start-error.ts';
 import { haViewOf } from './view.ts';
 
@@ -138,7 +138,7 @@ export function reportFailover(context: HaContext, sid: string, move: HaMove): v
   });
 }
 
-function failoverFacts({ memory, world }: HaContext, sid: string, move: HaMove, missing: MissingDisks | undefined) {
+function failoverFacts({ memory, world }: HaContext, sid: string, move: HaMove, missing: MissingDisksFact | undefined) {
   const state = failoverState(move);
   const ram = world.memory[move.to];
   const facts: FactsToReport<'ha-failover'> = {
@@ -162,7 +162,7 @@ function failoverFacts({ memory, world }: HaContext, sid: string, move: HaMove, 
 }
 
 /** Returns where the disks of a service are if it lacks them, and remembers that as reported. */
-export function takeMissingDisksToReport({ memory }: HaContext, sid: string): MissingDisks | undefined {
+export function takeMissingDisksToReport({ memory }: HaContext, sid: string): MissingDisksFact | undefined {
   const service = memory.services[sid];
   if (!service) return undefined;
   const missing = findMissingDisks(memory, vmidOfService(sid), service);
@@ -181,7 +181,12 @@ export function takeMissingDisksToReport({ memory }: HaContext, sid: string): Mi
 /** The value of the fact `needsManual`. People are shown `adviceAfterHaError`. */
 export const HA_ERROR_MANUAL_STEPS = 'set state disabled, fix, set state started';
 
-function failoverWording(guest: GuestName, move: HaMove, missing: MissingDisks | undefined, error?: string): Wording {
+function failoverWording(
+  guest: GuestName,
+  move: HaMove,
+  missing: MissingDisksFact | undefined,
+  error?: string,
+): Wording {
   const { from, to, dataLoss } = move;
   const obstacles: CardText[] = startErrorLines(guest, error);
   if (missing) obstacles.push(describeWhereDisksAre(guest, missing));

@@ -28,7 +28,7 @@ export const missingDisksFact = z.object({
   /** The replicas on other nodes, the best first. `isUnsure` marks one of which no run was seen. */
   copies: z.array(z.object({ job: z.string(), node: z.string(), isUnsure: z.literal(true).optional() })),
 });
-export type MissingDisks = z.output<typeof missingDisksFact>;
+export type MissingDisksFact = z.output<typeof missingDisksFact>;
 
 /** ZFS, LVM and Proxmox say this of a volume that is not on the node, in a start task or a replication. */
 export const MISSING_VOLUME_ERROR =
@@ -47,7 +47,11 @@ export function namesMissingDisk(error: string, { storages }: Pick<DetectorWorld
 type JobEntry = readonly [id: string, job: HaMemory['jobs'][string]];
 
 /** It is undefined while nothing shows that the disks are missing. */
-export function findMissingDisks(memory: HaMemory, vmid: number, service: HaServiceMemory): MissingDisks | undefined {
+export function findMissingDisks(
+  memory: HaMemory,
+  vmid: number,
+  service: HaServiceMemory,
+): MissingDisksFact | undefined {
   const on = service.move?.to ?? service.node;
   const jobs = Object.entries(memory.jobs).filter(([, job]) => job.guest === vmid);
   if (service.noDisksOn !== on && !wasTakenFromItsDisks(memory, jobs, service)) return undefined;
@@ -74,7 +78,7 @@ export function findMissingDisks(memory: HaMemory, vmid: number, service: HaServ
 }
 
 /** Copies on nodes that are up come first, and among those the newest. */
-function rankCopies(memory: HaMemory, jobs: readonly JobEntry[]): MissingDisks['copies'] {
+function rankCopies(memory: HaMemory, jobs: readonly JobEntry[]): MissingDisksFact['copies'] {
   const copies = jobs.map(([job, { target: node }]) => {
     const replica = memory.replicas[job];
     return { job, node, isUp: isNodeUp(memory, node), lastSync: replica?.target === node ? replica.lastSync : 0 };
@@ -104,7 +108,7 @@ function wasTakenFromItsDisks(memory: HaMemory, jobs: readonly JobEntry[], { mov
   return hasLocalDisks && !hasCopy && !jobs.some(([, { guest }]) => findJobOfOldDisks(memory, guest, move.to));
 }
 
-export function describeWhereDisksAre(guest: GuestName, missing: MissingDisks): CardText {
+export function describeWhereDisksAre(guest: GuestName, missing: MissingDisksFact): CardText {
   const { on, only, from, copies } = missing;
   const lacks = only ? `lacks some of its disks (${only.join(', ')})` : 'has no disks';
   const noDisks = cardText`${guestPart(guest)} ${lacks} on ${on}.`;
@@ -118,13 +122,13 @@ export function describeWhereDisksAre(guest: GuestName, missing: MissingDisks): 
 }
 
 /** This decides between starting from the copy and waiting for the old node. */
-function describeCopyAge({ vmid }: GuestName, { copies: [best], lossFromCopy: loss }: MissingDisks): CardText {
+function describeCopyAge({ vmid }: GuestName, { copies: [best], lossFromCopy: loss }: MissingDisksFact): CardText {
   if (!best || !loss?.seconds) return '';
   return cardText` Started from the copy on ${best.node}, it ${describeDataLoss(vmid, loss)}.`;
 }
 
 /** Says how the guest gets to its data. With `mustStayOff`, its old node holds lost changes of other guests. */
-export function adviceToReachDisks(guest: GuestName, missing: MissingDisks, mustStayOff = false): Advice {
+export function adviceToReachDisks(guest: GuestName, missing: MissingDisksFact, mustStayOff = false): Advice {
   const { from = 'its old node', fromIsUp, copies } = missing;
   const target = fromIsUp ? from : copies[0]?.node;
   const command = `${GUEST_NOUN[guest.type ?? 'lxc']} recover`;

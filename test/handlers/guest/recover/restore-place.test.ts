@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import {
-  type Claim,
+  type ClaimOnNode,
   choosePlace,
   claimDisks,
   growthDangers,
@@ -32,11 +32,11 @@ function place(node: string, on: Storage, needsGiB: number, more: Partial<Possib
     ...more,
   };
 }
-const replicaOn = (node: string, memoryGiB: number): Claim => ({ node, memory: memoryGiB * GIB, disks: [] });
+const replicaOn = (node: string, memoryGiB: number): ClaimOnNode => ({ node, memory: memoryGiB * GIB, disks: [] });
 const both = (on: Storage, needsGiB: number) => [place('a', on, needsGiB), place('b', on, needsGiB)];
 
 // biome-ignore format: this is a table
-test.each<[string, 'lxc' | 'qemu', PossiblePlace[], Claim[], string | RegExp]>([
+test.each<[string, 'lxc' | 'qemu', PossiblePlace[], ClaimOnNode[], string | RegExp]>([
   ['restores are spread over the nodes', 'qemu', both(THIN, 10), [place('a', THIN, 10)], 'b'],
   ['a replica takes memory, and no turn of a restore', 'qemu', both(THIN, 10), [replicaOn('a', 1)], 'a'],
   ['a node that lacks something comes last', 'qemu', [place('a', THIN, 10, { drawbacks: [1] }), place('b', THIN, 10)], [place('b', THIN, 10)], 'b'],

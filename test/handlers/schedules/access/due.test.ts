@@ -1,21 +1,21 @@
 import { expect, test } from 'vitest';
 import { hasStartedAnew, type Signs, whyDue } from '../../../../handlers/schedules/access/due.ts';
-import type { GuestCheck } from '../../../../handlers/ssh/grants/memories.ts';
+import type { GuestAccessCheck } from '../../../../handlers/ssh/grants/memories.ts';
 
 const [MINUTE, DAY] = [60_000, 86_400_000];
 const NOW = 100 * DAY;
 const READ = { start: { node: 'a', at: NOW - 9 * DAY, isChecked: true }, triedAt: NOW - MINUTE, verdict: 'v' };
-const STUCK: GuestCheck = {
+const STUCK: GuestAccessCheck = {
   ...READ,
   closers: ['access-ended'],
   hadTurn: ['access-ended'],
   under: 'old',
   pause: { first: NOW - 9 * MINUTE, last: NOW - MINUTE },
 };
-const PROBLEM = { ...STUCK, closers: undefined, problem: {} as GuestCheck['problem'] };
+const PROBLEM = { ...STUCK, closers: undefined, problem: {} as GuestAccessCheck['problem'] };
 
 // biome-ignore format: this is a table
-test.each<[string, GuestCheck, Partial<Signs>, string | undefined]>([
+test.each<[string, GuestAccessCheck, Partial<Signs>, string | undefined]>([
   ['of which nothing is known', {}, {}, undefined],
   ['whose sighting is judged as before', READ, { sighting: { at: NOW, verdict: 'v' } }, undefined],
   ['whose sighting is judged otherwise now', READ, { sighting: { at: 0, verdict: 'w' } }, 'news'],
@@ -39,7 +39,7 @@ test.each<[string, GuestCheck, Partial<Signs>, string | undefined]>([
 });
 
 // biome-ignore format: this is a table
-test.each<[string, number, GuestCheck, Parameters<typeof hasStartedAnew>[2], boolean]>([
+test.each<[string, number, GuestAccessCheck, Parameters<typeof hasStartedAnew>[2], boolean]>([
   ['whose uptime lags a little', 9 * 86_400 - 20, READ, {}, false],
   ['that has rebooted', 60, READ, {}, true],
   ['on another node', 9 * 86_400, { start: { ...READ.start, node: 'b' } }, {}, true],

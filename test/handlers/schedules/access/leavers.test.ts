@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { grantsToEnd, hasLeftLongAgo, isTryDue } from '../../../../handlers/schedules/access/leavers.ts';
+import { grantsToEnd, hasLeftLongAgo, isRemovalDue } from '../../../../handlers/schedules/access/leavers.ts';
 import type { HeldAccess } from '../../../../handlers/ssh/grants/plan-revoke.ts';
 import type { QueuedAccess } from '../../../../handlers/ssh/grants/queue.ts';
 import { formatStamp } from '../../../../src/core/plans/plan.ts';
@@ -36,13 +36,13 @@ test.each<[string, Partial<HeldAccess>, number[]]>([
 
 const tried = (ago: number) => ({ first: NOW - ago, last: NOW - ago, request: 'r1' });
 
-test.each<[string, Parameters<typeof isTryDue>[0], string, boolean]>([
+test.each<[string, Parameters<typeof isRemovalDue>[0], string, boolean]>([
   ['is asked for at once', undefined, 'r2', true],
   ['is not asked for again during the pause', tried(SECOND), 'r2', false],
   ['is asked for again after the pause, whatever else is open', tried(MINUTE), 'r2', true],
   ['is not asked for again while its request is open', tried(DAY), 'r1', false],
 ])('the end of a leaver’s grant %s', (_, last, id, expected) => {
-  expect(isTryDue(last, [{ id }], NOW)).toBe(expected);
+  expect(isRemovalDue(last, [{ id }], NOW)).toBe(expected);
 });
 
 test.each([

@@ -8,7 +8,7 @@ import {
   whenToAlert,
 } from '../../../../handlers/schedules/access/round.ts';
 import type { GrantPeriod } from '../../../../handlers/ssh/grants/history.ts';
-import type { Closer, GuestCheck } from '../../../../handlers/ssh/grants/memories.ts';
+import type { Closer, GuestAccessCheck } from '../../../../handlers/ssh/grants/memories.ts';
 import { formatStamp } from '../../../../src/core/plans/plan.ts';
 import { granted } from '../../../support/commands/fake-access.ts';
 import { NOW } from '../../../support/commands/fake-cluster-reader.ts';
@@ -60,11 +60,14 @@ test.each<[string, Partial<UnreadGuest>, boolean, boolean]>([
   expect(judgeUnread(guest)).toEqual({ triesAgain, alerts });
 });
 
-const ASKED: GuestCheck = { asked: { at: NOW, requests: ['r1'], cameBack: [], disabled: [] } };
-const leftTo = (closer: Closer, ago = 0): GuestCheck => ({ closers: [closer], pause: { first: NOW - ago, last: NOW } });
+const ASKED: GuestAccessCheck = { asked: { at: NOW, requests: ['r1'], cameBack: [], disabled: [] } };
+const leftTo = (closer: Closer, ago = 0): GuestAccessCheck => ({
+  closers: [closer],
+  pause: { first: NOW - ago, last: NOW },
+});
 
 // biome-ignore format: one case on each line
-test.each<[string, GuestCheck, Partial<Parameters<typeof isClosingUnderWay>[1]>, boolean]>([
+test.each<[string, GuestAccessCheck, Partial<Parameters<typeof isClosingUnderWay>[1]>, boolean]>([
   ['does not wait if nobody closes anything', {}, {}, false],
   ['waits for the bot’s request', ASKED, {}, true],
   ['does not wait for a request that has failed before', { ...ASKED, whyNotClosed: 'no SSH' }, {}, false],

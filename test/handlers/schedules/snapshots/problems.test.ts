@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isOverdue, noticeAbout } from '../../../../handlers/schedules/snapshots/problems.ts';
+import { isMissedTooLong, noticeAbout } from '../../../../handlers/schedules/snapshots/problems.ts';
 
 const [MINUTE, DAY] = [60_000, 86_400_000];
 const NOW = 100 * DAY;
@@ -8,7 +8,7 @@ test.each([
   ['is no problem before 45 minutes', 45 * MINUTE - 1, false],
   ['is a problem after 45 minutes', 45 * MINUTE, true],
 ])('a snapshot that waits for a busy guest %s', (_, waited, expected) => {
-  expect(isOverdue(NOW - waited, NOW)).toBe(expected);
+  expect(isMissedTooLong(NOW - waited, NOW)).toBe(expected);
 });
 
 test.each<[string, string[], number | undefined, boolean, string[]]>([

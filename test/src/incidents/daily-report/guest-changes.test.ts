@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { GuestChange } from '../../../../src/core/alerts/news-facts.ts';
+import type { ObservedGuestChange } from '../../../../src/core/alerts/news-facts.ts';
 import { guestChangeLines, isOwnOrSilenced } from '../../../../src/incidents/daily-report/guest-changes.ts';
 import { addToDailyNotes, emptyDailyNotes } from '../../../../src/incidents/daily-report/notes.ts';
 import { news } from '../failover/failover-samples.ts';
@@ -8,7 +8,7 @@ const BOT = 'bascule@pve!operate';
 const CREATED = 'Created outside Bascule by root@pam: 105';
 const COUNTED = 'Created outside Bascule and already destroyed: 1 guest';
 
-const note = (what: GuestChange['what'], user = 'root@pam', vmid = 105) =>
+const note = (what: ObservedGuestChange['what'], user = 'root@pam', vmid = 105) =>
   news({
     kind: 'ct-created',
     severity: 'info',

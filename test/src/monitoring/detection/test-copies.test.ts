@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withoutTestCopies } from '../../../../src/monitoring/detection/test-copies.ts';
+import { answerWithoutTestCopies } from '../../../../src/monitoring/detection/test-copies.ts';
 
 const copy = { vmid: 101, node: 'pve', from: 100 };
 
@@ -12,6 +12,6 @@ test.each([
   ['hides no guest of another node', { ...copy, node: 'other' }, '/cluster/resources', [100, 101]],
 ])('a copy %s', (_, known, endpoint, listed) => {
   const data = [100, 101].map((vmid) => ({ vmid, node: 'pve' }));
-  const seen = withoutTestCopies([known], { cluster: 'off', at: 200, via: 'pve', endpoint, status: 200, data });
+  const seen = answerWithoutTestCopies([known], { cluster: 'off', at: 200, via: 'pve', endpoint, status: 200, data });
   expect(seen.data).toEqual(listed.map((vmid) => ({ vmid, node: 'pve' })));
 });

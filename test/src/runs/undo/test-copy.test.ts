@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { CurrentGuest } from '../../../../src/core/cluster/guest-lookup.ts';
 import type { GuestSetting } from '../../../../src/core/cluster/guest-settings.ts';
-import { TestCopy } from '../../../../src/runs/undo/test-copy.ts';
+import { TestCopyCleanup } from '../../../../src/runs/undo/test-copy.ts';
 import { CT, current, failed, goldenRequest, inTurn, journalOf, row } from '../scripted.ts';
 
 const TEST = { ...goldenRequest('backup-test'), command: 'backup test' };
@@ -15,7 +15,7 @@ const copyWith = (cards: readonly GuestSetting[], more: Partial<CurrentGuest> = 
 async function objectionTo(name: string, copy: CurrentGuest | Error | undefined, isRestored = true) {
   const rows = [row(0, { name: 'restore', state: isRestored ? 'done' : 'failed' })];
   const { context, journal } = await journalOf(TEST, rows, { guestLookup: { find: inTurn([copy]) } });
-  return TestCopy.of(context, journal)!.objectionTo(TEST.plan.steps.find((step) => step.name === name)!);
+  return TestCopyCleanup.of(context, journal)!.objectionTo(TEST.plan.steps.find((step) => step.name === name)!);
 }
 
 // biome-ignore format: this is a table

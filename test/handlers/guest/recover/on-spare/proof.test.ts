@@ -1,10 +1,13 @@
 import { expect, test } from 'vitest';
-import { assertClusterIsOff, type Sighting } from '../../../../../handlers/guest/recover/on-spare/proof.ts';
+import { assertClusterIsOff, type LostClusterSighting } from '../../../../../handlers/guest/recover/on-spare/proof.ts';
 import { fail } from '../../../../../src/core/failure.ts';
 
 type Lost = { readonly isSilent?: boolean; readonly status?: number; readonly hasSsh?: boolean };
 
-async function ask({ hasSsh = false, isSilent = true, status }: Lost, sighting: Partial<Sighting>): Promise<string> {
+async function ask(
+  { hasSsh = false, isSilent = true, status }: Lost,
+  sighting: Partial<LostClusterSighting>,
+): Promise<string> {
   const reader = { nodes: async () => fail('unavailable', { what: '', why: '', next: '', status }) };
   const nodes = { has: () => hasSsh, quorumFacts: async () => ({}) };
   const context = {
@@ -23,7 +26,7 @@ async function ask({ hasSsh = false, isSilent = true, status }: Lost, sighting: 
   );
 }
 
-test.each<[string, Lost, Partial<Sighting>, RegExp]>([
+test.each<[string, Lost, Partial<LostClusterSighting>, RegExp]>([
   ['silent and seen to be off', {}, {}, /^goes on$/],
   ['behind a proxy that reports an error', { status: 502 }, {}, /^goes on$/],
   ['answering monitoring', { isSilent: false }, {}, /answers at its API/],
