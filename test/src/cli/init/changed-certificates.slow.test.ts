@@ -54,7 +54,7 @@ test('a new CA is named as the cause, and init takes it once somebody has compar
   expect(person.config()).toBe(before);
   const shown = await person.runs(await changedCertificatesStep(person.file), { fingerprint: 'yes' });
   expect(shown).toContain(`Shown:    ${simulator.fingerprint}`);
-  expect(await askCluster()).toMatch(/^9\.2/);
+  expect(await askCluster()).toMatch(/^9\.3/);
   expect((await changedCertificatesStep(person.file)).isDone(person.draft())).toBe(true);
 });
 
@@ -74,7 +74,7 @@ test('after a renewal a script must give the new fingerprint, and until then the
   for (const fingerprint of ['yes', old]) await expect(script({ fingerprint })).rejects.toThrow('not the fingerprint');
   expect(simulator.requests).toHaveLength(requests);
   await script({ fingerprint: simulator.fingerprint });
-  expect(await askCluster()).toMatch(/^9\.2/);
+  expect(await askCluster()).toMatch(/^9\.3/);
   expect(person.config()).not.toContain(old);
   expect(readFileSync(`${person.file}.old`, 'utf8')).toContain(old);
 });
@@ -87,7 +87,7 @@ test('a renewed public certificate is compared once, and the next renewal needs 
   expect(await askCluster()).toContain('has changed');
   await person.runs(await changedCertificatesStep(person.file), { fingerprint: 'yes' });
   acme.renew();
-  expect(await askCluster()).toMatch(/^9\.2/);
+  expect(await askCluster()).toMatch(/^9\.3/);
 });
 
 test('a certificate for another name gets no token until somebody has compared it, and then its name is saved', async () => {
@@ -97,7 +97,7 @@ test('a certificate for another name gets no token until somebody has compared i
   await person.runs(await changedCertificatesStep(person.file), { fingerprint: 'yes' });
   expect(readConfig(person.file).clusters['off']?.certificateNames).toEqual({ '127.0.0.11': 'new.example.org' });
   acme.renew();
-  expect(await askCluster()).toMatch(/^9\.2/);
+  expect(await askCluster()).toMatch(/^9\.3/);
   expect((await changedCertificatesStep(person.file)).isDone(person.draft())).toBe(true);
 });
 
@@ -106,7 +106,7 @@ test('the right name does not make up for an unknown CA, and init then replaces 
   expect(await askCluster()).toContain('unknown authority');
   await person.runs(await changedCertificatesStep(person.file), { fingerprint: 'yes' });
   expect(readConfig(person.file).clusters['off']?.certificateNames).toBeUndefined();
-  expect(await askCluster()).toMatch(/^9\.2/);
+  expect(await askCluster()).toMatch(/^9\.3/);
 });
 
 test('the name of one address does not count at another', async () => {
