@@ -107,6 +107,8 @@ export const OPTION_WORDS: Vocabulary['options'] = {
   vlan: { kind: 'number' },
   // `delete the backup of wiki` must never be read as destroying wiki.
   'destroy backup': { kind: 'explicit' },
+  // Nor `stop the backup of wiki` as shutting it down.
+  'shutdown backup': { kind: 'explicit' },
   // In a sentence, these words mostly mean cores, the start at boot, and rules.
   cpu: { kind: 'explicit' },
   startup: { kind: 'explicit' },

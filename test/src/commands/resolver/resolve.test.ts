@@ -14,3 +14,7 @@ test.each(['restore D:\\Shares\\a.xlsx on docker-staging', 'get back C:/Users/da
     expect(resolved(line)).toMatch(/^= file restore vmid:docker-staging path:[^|]*$/);
   },
 );
+
+test.each(['stop the backup of wiki', 'stop backing up wiki'])('“%s” offers no shutdown', (line) => {
+  expect(resolved(line)).not.toContain('shutdown');
+});
