@@ -152,7 +152,7 @@ describe('added or removed tags, or another pool,', () => {
     ['dba', { pool: 'hr' }, { pool: 'web' }, 'denied'],
     ['dba', { pool: 'web' }, { pool: 'hr' }, 'denied'],
   ])('approved by %s, from %j to %j: %s', (role, before, after, expected) => {
-    const plan = planOf(before, after);
+    const plan: JudgedPlan & Pick<RequestRecord['plan'], 'steps'> = { ...planOf(before, after), steps: [] };
     const request = { ...SET, cluster: 'ovh', id: 'r-1', requester: 'bob', command: 'set', plan } as RequestRecord;
     const asked = { person: { id: 'ada', roles: [role] }, context: tuesday };
     expect(judge.decideAll(asked, decisionAspects('approve', request, SET)).verdict.answer).toBe(expected);

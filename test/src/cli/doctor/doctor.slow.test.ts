@@ -123,7 +123,7 @@ test('a config that is refused is one line for each fault, with what to do', asy
 test.each([
   ['7.4-17', /^(?!WARN).*needs Proxmox VE 8 or newer/],
   ['9.0.3', /^WARN.*9.0.3 is untried/],
-  ['9.3.1', /^WARN.*knows 9.3 from its source, and has not been run/],
+  ['9.4.1', /^WARN.*9.4.1 is untried: Bascule was tried with 8.4, 9.2, 9.3/],
 ])('the release of Proxmox %s is not called OK', async (version, line) => {
   const { simulator, site, examined } = await openSite();
   simulator.failNext({ path: '/version', times: 99 }, { status: 200, reason: 'OK', body: { data: { version } } });
