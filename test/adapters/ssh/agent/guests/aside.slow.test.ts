@@ -291,6 +291,7 @@ describe('a node’s own guest', () => {
     ['stays if its config has changed', { [HERE]: RESTORED }, own(), 'changed: has changed'],
     ['stays if it is privileged and closed', { ...allowing({ privileged: [] }), [HERE]: config('disk-0', '') }, own(), 'forbidden: is privileged'],
     ['stays on a node whose corosync has not started', { ...ALONE, 'corosync.conf': 'nodelist {}' }, own(), 'unavailable: does not name the nodes'],
+    ['stays while the cluster file system is away', { ...ALONE, members: GONE }, own(), 'unavailable: does not name the nodes'],
     ['stays while the node with its disks answers', { answering: '10.0.0.2\n' }, own({ keepOn: 'ovh2' }), 'conflict: still answers at'],
     ['is not kept under a node that the cluster lacks', {}, own({ keepOn: 'ovh9' }), 'not-found: no node ovh9'],
     ['is not kept under a path', {}, own({ keepOn: '../priv' }), 'bad-input: the name of a node'],

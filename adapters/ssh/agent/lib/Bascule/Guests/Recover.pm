@@ -36,7 +36,7 @@ sub a_guest_type {
 sub membership {
     my $text = read_pve_file($MEMBERS);
     my $told = eval { JSON::PP->new->utf8->max_depth(4)->decode($text) };
-    my ($here) = ref $told eq 'HASH' && ($told->{nodename} // '') =~ /\A([A-Za-z0-9-]{1,63})\z/x;
+    my ($here) = ref $told eq 'HASH' ? ($told->{nodename} // '') =~ /\A([A-Za-z0-9-]{1,63})\z/x : ();
     # A host without a cluster names only itself. So does a node whose corosync has not started.
     return { here => $here, quorate => 1, node => { $here => { online => 1 } } } if defined $here && !$told->{nodelist} && !-e $COROSYNC;
     fault('unavailable', 'nothing was done', "$MEMBERS does not name the nodes of a cluster", 'are pve-cluster and corosync running on this node?')
