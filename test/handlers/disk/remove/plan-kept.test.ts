@@ -5,7 +5,16 @@ import { Failed, plainFailure } from '../../../../src/core/failure.ts';
 import type { NodeReader } from '../../../../src/core/node-program/nodes.ts';
 import { operationOf } from '../../../../src/core/operations/index.ts';
 import { NODE_VERB } from '../../../../src/core/operations/node-verb.ts';
-import { contextOf, failure, type Given, scenarioWith, ssh } from '../../../support/commands/scenario.ts';
+import {
+  contextOf,
+  disks,
+  failure,
+  type Given,
+  guest,
+  scenarioWith,
+  ssh,
+  world,
+} from '../../../support/commands/scenario.ts';
 import { judgedKept, OLD_DISK, setAside } from '../../../support/commands/set-aside.ts';
 
 const node = (more: Partial<NodeReader> = {}) =>
@@ -48,3 +57,40 @@ test.each<[string, Given[], boolean]>([
   const error: unknown = await plan(given).catch((thrown) => thrown);
   expect(error instanceof Failed && [plainFailure(error.failure).next.includes('pvesm free')]).toEqual([hasLine]);
 });
+
+test.each<[string, 'running' | 'stopped', string[], RegExp]>([
+  ['stay for a stopped guest whose node lacks its own', 'stopped', ['ovh2'], /no disks on ovh1.*recover 103/s],
+  ['may go for a stopped guest that has its own', 'stopped', ['ovh1', 'ovh2'], /^planned$/],
+  ['may go for a guest that runs', 'running', ['ovh2'], /^planned$/],
+])('the old disks %s', async (_, status, nodes, expected) => {
+  const kept = judgedKept({ guest: { ...judgedKept().guest!, status } });
+  const outcome = await plan([node(), guest(103, { status }), world({ disksOn: { 103: nodes } })], kept).then(
+    () => 'planned',
+    (error: Failed) => JSON.stringify(plainFailure(error.failure)),
+  );
+  expect(outcome).toMatch(expected);
+});
+
+const OTHER_DISK = 'local-zfs:subvol-103-disk-8';
+
+test('a kept disk that was not chosen is not freed, and stays on record', async () => {
+  const volids = [OLD_DISK, OTHER_DISK];
+  const kept = judgedKept({ aside: setAside({ volumes: volids }), volids });
+  const chosen = [{ kept, disks: kept.disks.slice(0, 1) }];
+  expect((await planKeptRemoval(kept.guest!, chosen, contextOf(scenarioWith(node())))).steps).toMatchObject([
+    { call: { args: { volume: OLD_DISK } } },
+    { call: { value: { volumes: [OTHER_DISK] } } },
+  ]);
+});
+
+test.each([
+  [false, ['remove-unused1', 'forget-1']],
+  [true, ['unprotect', 'remove-unused1', 'protect', 'forget-1']],
+])(
+  'of the unused disks in the config, Proxmox deletes only the kept one (protected: %s)',
+  async (protection, names) => {
+    const given = [node(), disks(103, { unused0: OTHER_DISK, unused1: OLD_DISK }), guest(103, { protection })];
+    const { steps } = await plan(given, judgedKept({ unusedKeys: { [OLD_DISK]: 'unused1' } }));
+    expect(steps.map(({ name }) => name)).toEqual(names);
+  },
+);
