@@ -44,7 +44,7 @@ function unpackStep(work: SpareWork): PlannedStep<ApiCall> {
   // The number of a twin is in its pool already.
   const joins = pool !== undefined && !twin && { pool };
   const params = { ...storageParameters(work), description: `${description}\n${RUN_MARKER}`, start: 0, ...joins };
-  const plain = restoreStep(guest, backup.volid, params);
+  const plain = restoreStep({ ...guest, protection: archived.setup.protection }, backup.volid, params);
   const step = archived.notes ? withNotesOf(backup.volid, node, plain) : plain;
   return { ...step, probe: { kind: 'guest-restored', node, type, vmid, lostIn, ...(twin && { isRecovery: true }) } };
 }

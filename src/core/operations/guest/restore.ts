@@ -16,7 +16,7 @@ import { stillRunning } from '../evidence.ts';
 import { fetchGuestConfig, findOurTask, guestTaskType, probeAnswer, stepStartOnNodeMs } from '../lookups.ts';
 import type { Condition, Operation, StoredCall } from '../operation.ts';
 import { DISK_SPACE_PRIVILEGE, guestPrivileges, NETWORK_PRIVILEGE } from '../privileges.ts';
-import { destroyCreatedGuest, probeCreation } from './creation.ts';
+import { destroyCreatedGuest, probeCreation, removeCreatedGuest } from './creation.ts';
 
 declare module '../../plans/probe.ts' {
   interface Probes {
@@ -37,10 +37,15 @@ const backupIn = (given: StoredCall['given']): string => String(given['ostemplat
 /**
  * Restores a backup as a new guest under an explicit vmid, which is why Proxmox refuses a second one (Proxmox VE 8.4 and
  * 9.2). `params` hold the description with our marker: the undo destroys only what carries it. A restore that was killed
- * leaves a guest without it, so `byHand` names what to type.
+ * leaves a guest without it, so `byHand` names what to type. A guest that gets the `protection` of its backup cannot be
+ * destroyed until that is cleared.
  */
-export function restoreStep(guest: GuestRef, volid: string, params: ApiCall['params']): PlannedStep<ApiCall> {
-  const { node, type, vmid } = guest;
+export function restoreStep(
+  guest: GuestRef & { readonly protection?: boolean | undefined },
+  volid: string,
+  params: ApiCall['params'],
+): PlannedStep<ApiCall> {
+  const { node, protection, type, vmid } = guest;
   const tool = GUEST_TOOL[type];
   return {
     name: 'restore',
@@ -52,9 +57,10 @@ export function restoreStep(guest: GuestRef, volid: string, params: ApiCall['par
     },
     probe: { kind: 'guest-restored', node, type, vmid },
     repeat: 'refused',
-    undo: [destroyCreatedGuest(guest)],
+    undo: protection ? removeCreatedGuest({ node, type, vmid }) : [destroyCreatedGuest(guest)],
     byHand: [
       `ssh root@${node} ${tool} unlock ${vmid}`,
+      ...(protection ? [`ssh root@${node} ${tool} set ${vmid} --protection 0`] : []),
       type === 'qemu' ? destroyUnlessDisksTakenIn(guest) : `ssh root@${node} pct destroy ${vmid} --purge 1`,
       `ssh root@${node} pvesm list ${asText(params['storage'])} --vmid ${vmid}`,
     ],
@@ -89,7 +95,7 @@ function archiveParams(type: GuestRef['type'], volid: string): ApiCall['params']
 
 export const RESTORE_GUEST = {
   steps: { restoreStep },
-  undo: ['guest-gone', 'node-verb'],
+  undo: ['guest-config', 'guest-gone', 'node-verb'],
   privileges: [
     guestPrivileges('VM.Allocate', 'VM.Backup', 'VM.Config.Disk', 'VM.Config.Network', 'VM.Config.Options'),
     DISK_SPACE_PRIVILEGE,

@@ -1,8 +1,9 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { OPS } from '../../../../support/fakes/bot-world.ts';
+import { accessAfterStart } from '../../../../../handlers/schedules/access-after-start.ts';
+import { OPS, PEOPLE } from '../../../../support/fakes/bot-world.ts';
 import {
   type Answered,
   HOST,
@@ -11,10 +12,16 @@ import {
   type SpareWorld,
   siteGuest,
 } from '../../../../support/fakes/spare-world.ts';
+import { githubPlatform } from '../../../../support/platforms/github.ts';
+import { ed25519 } from '../../../../support/platforms/github-keys.ts';
 import { everyNth, IS_FULL_RUN } from '../../../../support/setup/extent.ts';
+import { sitePolicy } from '../../../site-policy.ts';
 
 const RECOVER = 'recover virt1 cluster:spare seen:"its power supply is dead"';
-const TWELVE = Array.from({ length: 12 }, (_, n) => siteGuest(100 + n, `app${n}`, n > 9 ? { kind: 'qemu' } : {}));
+/** All are protected, which must not keep an undo from removing the one that has not started. */
+const TWELVE = Array.from({ length: 12 }, (_, n) =>
+  siteGuest(100 + n, `app${n}`, { protection: true, ...(n > 9 && { kind: 'qemu' }) }),
+);
 const VMIDS = TWELVE.map(({ vmid }) => vmid);
 /** Each guest is restored, and then started. */
 const STEPS = Array.from({ length: 2 * TWELVE.length }, (_, n) => n);
@@ -117,4 +124,58 @@ test('an untidy spare takes what its recovery plan has promised, from the channe
   expect(runningIn(world, 'spare')).toEqual([100, 101, 102]);
   expect(world.spare.world.state.keptConfigs).toHaveLength(1);
   expect(world.readNote('spare', 101)).toBe('night');
+});
+
+test('somebody who may not see the lost cluster is refused as if there were none', async () => {
+  const rule = 'forbid (principal == Person::"oscar", action == Action::"cluster.see", resource == Cluster::"prod");';
+  const world = await openSpareWorld({ config: sitePolicy(`@id("site.apart")\n${rule}`) });
+  await world.dies('prod', 3);
+  const answerTo = async (words: string) => {
+    const { request, text } = await world.types(`recover ${words} cluster:spare seen:"no lights"`, 'oscar');
+    expect(request).toBeUndefined();
+    return text;
+  };
+
+  for (const words of ['virt1', '101']) expect(await answerTo(words)).not.toMatch(/prod|wiki|site\.apart/);
+  const [ofHidden, ofNone] = [await answerTo('101 lost:prod'), await answerTo('101 lost:none')];
+  expect(ofHidden.replaceAll('prod', 'none')).toBe(ofNone);
+  expect((await world.types(RECOVER)).request?.state).toBe('waiting');
+});
+
+test('access that has ended since the backup is closed on the spare', async () => {
+  const github = await githubPlatform(Date.now);
+  onTestFinished(() => github.close());
+  github.person('oscar-hub', ed25519('oscar'));
+  const people = {
+    alice: { slack: PEOPLE.alice.slack, roles: ['admin'] },
+    nina: { slack: PEOPLE.nina.slack, roles: ['admin'] },
+    oscar: { slack: PEOPLE.oscar.slack, roles: ['operator'], github: 'oscar-hub' },
+  };
+  const world = await openSpareWorld({
+    sites: { prod: { ...HOST, guests: [siteGuest(101, 'wiki')] } },
+    config: { people, github: { apiUrl: github.apiUrl, webUrl: github.webUrl } },
+    automations: [accessAfterStart],
+  });
+  const accessOnSpare = () => {
+    const inside = (path: string) => join(world.spare.files(101), path);
+    const keys = readFileSync(inside('home/oscar-hub/.ssh/authorized_keys'), 'utf8');
+    return { hasKey: keys.includes('bascule:'), hasSudo: existsSync(inside('etc/sudoers.d/bascule-oscar-hub')) };
+  };
+  for (const line of [
+    'ssh grant person:oscar vmid:101 sudo:yes jump:no',
+    'backup run 101',
+    'ssh revoke person:oscar vmid:101',
+  ]) {
+    const { request, text } = await world.carriesOut(`${line} cluster:prod`);
+    expect(request?.state, text).toBe('done');
+  }
+  await world.dies('prod', 3);
+
+  await world.carriesOut(RECOVER);
+  await world.passes(4);
+  await world.bot.runner.settled();
+
+  expect(accessOnSpare()).toEqual({ hasKey: false, hasSudo: false });
+  const [closing] = await world.store.requests({ limit: 1 });
+  expect(closing).toMatchObject({ cluster: 'spare', command: 'ssh revoke', state: 'done' });
 });

@@ -51,6 +51,15 @@ test('an undo stops and removes a guest that had a free number', () => {
   ]);
 });
 
+test('an undo clears the protection that a guest has from its backup, and so do the lines for root', () => {
+  const { byHand, undo } = stepOf(build({ archived: parseArchivedConfig(`${CONTAINER}protection: 1\n`) }), 'restore')!;
+  expect(undo).toMatchObject([
+    { call: { params: { protection: 0 } }, needsMarker: true },
+    { call: { method: 'DELETE' } },
+  ]);
+  expect(byHand?.join()).toMatch(/--protection 0.*pct destroy/);
+});
+
 test('in the place of a twin, only the swap of configs undoes the restore, and its disks are recorded in any case', () => {
   const plan = build({ twin: withOldDrive });
   const namesWhere = (has: (step: PlannedStep) => unknown) => stepNames({ steps: plan.steps.filter(has) });
