@@ -45,6 +45,8 @@ const lossPart = ({ guest, dataLoss }: Pick<FailoverNews, 'guest' | 'dataLoss'>)
 
 export function describeFailoverDowntime(move: FailoverNews): CardText {
   const { guest, to } = move;
+  if (move.facts?.byHand && move.endedAt === undefined)
+    return `${vmidAndName(guest)} was moved to ${to ?? 'another node'}, but not seen running`;
   const downtime = downtimeOfNews(move);
   if (downtime === undefined) return `${vmidAndName(guest)} starts on ${to ?? 'another node'}`;
   return cardText`${vmidAndName(guest)} ${stated.downtime(downtimeClaim(guest.vmid, downtime))}`;

@@ -193,9 +193,11 @@ test('a node fails, and a second one after it has returned', LONG, async () => {
   expect(count(outcome)).toEqual({ approval: 6, root: 5, none: 4 });
   await bringNodeBack(world, 'pve2', outcome);
   await world.oscar.reads('Left to do', `vm-${VMIDS.privileged}-disk-0`);
-  await world.oscar.reads('107 shop was down', 'critical · resolved');
+  // Its hook script is missing on the other nodes. The guest that HA had given up runs, and is not named.
+  await world.oscar.reads('pve2 is back, 205 build NOT started again', '107 shop was down', '205 build was moved to');
+  await world.oscar.reads('Guest DOWN: 205 build');
   expect(world.oscar.sees().join('\n')).not.toMatch(
-    /No longer seen: pve2|NOT started again|Failover from pve[13]|shop from pve[13]/,
+    /(?<!back, 205 build )NOT started again|Failover from pve[13]|shop from pve[13]/,
   );
   if (!IS_FULL_RUN) return;
   await bringNodeBack(world, 'pve1', await loseNode(world, 'pve1'));

@@ -56,6 +56,13 @@ export function guestsAwaitingHa({ memory, world }: HaContext, name: string, out
   });
 }
 
+/** Returns the guests that a person has brought to another node, where they have not run. The node's return starts none. */
+export const guestsNeverStarted = ({ world }: HaContext, { recovered = [] }: NodeOutageMemory): GuestName[] =>
+  recovered.filter(({ to, upAt, vmid }) => {
+    const { node, status } = world.guests[vmid] ?? {};
+    return upAt === undefined && node === to && status === 'stopped';
+  });
+
 /** Finds a restore of the guest during this outage. Only that of the bot has the time of its backup. */
 function findRestore({ world }: HaContext, name: string, outage: NodeOutageMemory, vmid: number) {
   const held = world.held?.[vmid];

@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest';
 import type { Incident } from '../../../../src/core/alerts/incident.ts';
-import { judgingNodeByItsGuests, recoverGuestOffers } from '../../../../src/incidents/failover/recovered-card.ts';
+import {
+  judgingNodeByItsGuests,
+  recoveredGuestsCard,
+  recoverGuestOffers,
+} from '../../../../src/incidents/failover/recovered-card.ts';
 import type { JudgeOffer, OfferVerdict } from '../../../../src/messages/offer-checks.ts';
 
 const guests = [101, 102].map((vmid) => ({ vmid, type: 'qemu', name: `guest${vmid}` }));
@@ -26,4 +30,18 @@ test.each<[string, OfferVerdict[], string[], boolean]>([
   const offers = recoverGuestOffers(ALERT, judge).filter((offer) => judge(offer) === 'stands');
   expect(offers.map(({ label }) => label)).toEqual(labels);
   expect(judge({ command: 'recover', options: { vmid: 'pve2' } }) === 'stands').toBe(isAdvised);
+});
+
+test.each([
+  ['names a recovered guest that never started', true, 'pve2 is back, 102 guest102 NOT started again'],
+  ['does not if that was seen running in the end', undefined, 'Resolved: pve2 is back'],
+])('the title of an outage that has ended %s', (_, unseen, title) => {
+  const recovered = [
+    { ...guests[0], to: 'pve1', upAt: 1 },
+    { ...guests[1], to: 'pve1' },
+  ];
+  const about = { incident: 'node/pve2', node: 'pve2', lines: [] };
+  const lost = { ...about, kind: 'node-lost', phase: 'opens', facts: { recovered } };
+  const ended = { ...ALERT, state: 'resolved', news: [lost, { ...about, kind: 'node-back', phase: 'ends', unseen }] };
+  expect(recoveredGuestsCard(ended as unknown as Incident, 'UTC', {}).title).toBe(title);
 });

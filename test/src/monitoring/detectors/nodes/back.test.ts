@@ -45,6 +45,19 @@ describe('a node is back', () => {
     expect({ ...news[0]?.facts, followed: undefined }).toEqual(facts);
   });
 
+  // biome-ignore format: this is a table
+  test.each<[string, object, object, AlertState]>([
+    ['has never started', {}, { node: 'ovh1', status: 'stopped' }, 'no longer seen'],
+    ['has started since the last report', {}, { node: 'ovh1', status: 'running' }, 'resolved'],
+    ['has run, and was stopped again', { upAt: NOW - 60 }, { node: 'ovh1', status: 'stopped' }, 'resolved'],
+    ['was given back', {}, { node: 'ovh2', status: 'stopped' }, 'resolved'],
+  ])('and a guest that a person has recovered %s', (_, more, listed, alertState) => {
+    const recovered = [{ vmid: 205, type: 'qemu', name: 'build', to: 'ovh1', ...more }];
+    const outage = { kind: 'node-lost', startedAt: NOW - 600, guests: [], stillDown: [], moved: 0, confirmed: true, said: 'x', rescue: [], recovered };
+    const news = reportedBy((context) => reportNodeBack({ ...context, world: { ...context.world, guests: { 205: listed } } } as never, 'ovh2', {} as never, outage as never));
+    expect([alertStateAfter(news), news[0]?.text.includes('205 build')]).toEqual([alertState, alertState !== 'resolved']);
+  });
+
   const cutOff = { cutSince: NOW - 600, answeredAt: NOW };
   // biome-ignore format: this is a table
   test.each<[string, object, object, RegExp, [] | undefined]>([
