@@ -98,7 +98,7 @@ async function readJudgedSource(
   const judge = async (lost: LostGuest, source?: RestoreSource) => {
     const isChosen = wanted.from !== undefined && source !== undefined;
     const comeback = await askJudge(guest, { lost, source, nodes, isChosen }, context);
-    assertRestorable(guest, comeback, { isNamedAlone: !context.joint, isFromTyped: wanted.from !== undefined });
+    assertRestorable(guest, comeback, { askedWith: context.joint?.vmids, isFromTyped: wanted.from !== undefined });
     return comeback;
   };
   const source = await readRestoreSource(guest, wanted, nodes, context).catch(async (error: unknown) => {

@@ -134,22 +134,27 @@ async function findUnreadableBackups(
 const LONGEST_BACKUP = HOUR;
 
 interface HowAsked {
-  readonly isNamedAlone: boolean;
+  /** The guests of its request. It is undefined for a guest that is named alone. */
+  readonly askedWith: readonly number[] | undefined;
   readonly isFromTyped: boolean;
 }
 
 /** Throws unless the guest can be restored now. Among several guests, one that would not be whole is left out. */
-export function assertRestorable(guest: Guest, comeback: Comeback, { isNamedAlone, isFromTyped }: HowAsked): void {
+export function assertRestorable(guest: Guest, comeback: Comeback, { askedWith, isFromTyped }: HowAsked): void {
   const listBackups = asCode(`{root}backup list vmid:${guest.vmid}`);
   if (comeback.way === 'after') {
     const { why, server } = comeback;
     const first = commandText('recover', { vmid: server.guest?.vmid ?? server.node });
-    const next = cardText`ask again once that runs. If it is not coming back yet: ${first}`;
+    // The result repeats this line, when a server that is among the guests has been recovered.
+    const isAskedFor = server.guest !== undefined && askedWith?.includes(server.guest.vmid);
+    const next = isAskedFor
+      ? 'ask again once that runs'
+      : cardText`ask again once that runs. If it is not coming back yet: ${first}`;
     throwRefusal('conflict', { why, next, needs: [], reason: 'judged' });
   }
   if (comeback.way !== 'none') return;
   const remedies: Partial<Record<typeof comeback.cause, CardText>> = {
-    ...(!isNamedAlone && { lacks: adviceToName(guest), owner: adviceToName(guest) }),
+    ...(askedWith && { lacks: adviceToName(guest), owner: adviceToName(guest) }),
     number: 'an admin lifts that under Datacenter → Options → Next Free VMID Range; then ask again',
     server: 'bring that server back, or add its datastore to another one; then ask again',
     'all-shared': isFromTyped ? 'leave from: out' : 'bring that storage back, then ask again',

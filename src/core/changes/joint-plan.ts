@@ -113,6 +113,7 @@ function planMembers(members: readonly MemberRequest[], context: PlanContext, ch
     chosen: Array.from({ length: ROUNDS }, () => Promise.withResolvers<readonly unknown[]>()),
   }));
   const changes = Promise.all(open.map(({ drafted }) => drafted.promise)).then((lists) => lists.flat());
+  const vmids = members.map(({ guest }) => guest.vmid);
   const choicesOf = async (some: typeof open, round: number) =>
     (await Promise.all(some.map(({ chosen }) => chosen[round]?.promise ?? []))).flat();
 
@@ -151,7 +152,7 @@ function planMembers(members: readonly MemberRequest[], context: PlanContext, ch
         release();
       }
     };
-    const own = { ...context, previous, joint: { changes, inTurn, afterOthers } };
+    const own = { ...context, previous, joint: { vmids, changes, inTurn, afterOthers } };
     try {
       const plan = await makeCheckedPlan({ ...command, plan: draft }, values, own, checks);
       return { guest, plan: withGuestAsTarget(plan, guest) };

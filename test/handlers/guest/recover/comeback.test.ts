@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { askJudge } from '../../../../handlers/guest/recover/comeback.ts';
+import { askJudge, assertRestorable } from '../../../../handlers/guest/recover/comeback.ts';
 import type { StorageServer } from '../../../../src/core/cluster/storage-servers.ts';
 import { planContext } from '../../../support/commands/call-command.ts';
 import { backup, backupJob, type FakeWorld, job } from '../../../support/commands/fake-cluster-reader.ts';
-import { CONTAINER, DIGEST, type Outage, outcomeOf, RESTORED, SECONDS, VM, worldAfter } from './lost-guest.ts';
+import { CONTAINER, DIGEST, type Outage, outcomeOf, RESTORED, SECONDS, VM, wordsOf, worldAfter } from './lost-guest.ts';
 
 const KEEPER = { vmid: 108, type: 'lxc', name: 'keeper', status: 'unknown' } as const;
 const SHARED = 'backups:117/vm-117-disk-1.raw,size=8G';
@@ -41,6 +41,23 @@ test.each<[string, Outage, string | RegExp]>([
   ['with only shared disks, and from:', { config: { ...VM, scsi0: SHARED }, options: { from: 'latest' } }, 'Next: leave from: out'],
 ])('a guest %s', async (_, outage, expected) => {
   expect(await outcomeOf({ program: outage.config ? {} : { lostGuest: ofBoth }, ...outage })).toMatch(expected);
+});
+
+test.each([
+  ['alone is told to recover that', undefined, true],
+  ['with other guests is told so too', [103, 117], true],
+  ['with that server is not, since the result would still say it', [108, 117], false],
+])('a guest that waits for its server, and is asked for %s', async (_, askedWith, isAdvised) => {
+  const server = { storage: 'pbs', host: '10.1.0.108', node: 'ovh2', guest: KEEPER };
+  const refuse = async () =>
+    String(
+      assertRestorable({ vmid: 117 } as never, { way: 'after', why: 'It is down', server } as never, {
+        askedWith,
+        isFromTyped: false,
+      }),
+    );
+  const words = await wordsOf(refuse());
+  expect([words.includes('ask again once that runs'), words.includes('recover vmid:108')]).toEqual([true, isAdvised]);
 });
 
 test.each([

@@ -102,6 +102,7 @@ export function changeGuest(world: FakeWorld, change: Partial<FakeWorld['guests'
 
 /** The guest is planned as the only one of several. */
 export const AMONG_SEVERAL: PlanContext['joint'] = {
+  vmids: [117],
   changes: Promise.resolve([]),
   inTurn: (choose) => choose([]),
   afterOthers: async () => [],
