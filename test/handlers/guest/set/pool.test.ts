@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import type { BackupJob } from '../../../../src/core/cluster/cluster.ts';
+import type { StorageServer } from '../../../../src/core/cluster/storage-servers.ts';
 import { expectPlan, type Row, typed } from '../../../support/commands/command-cases.ts';
 import { backupJob } from '../../../support/commands/fake-cluster-reader.ts';
 import { all, guest, hidden, world } from '../../../support/commands/scenario.ts';
@@ -8,6 +10,16 @@ const lacks = (right: string, path: string) => ({ refused: 'no-privilege', why: 
 
 const pool = (from: string | undefined, to: string) => all(guest(103, { pool: from }), typed({ pool: to }));
 const movesTo = (to: string) => ({ intent: { pool: { to } } });
+const KEEPER = { vmid: 103, type: 'lxc', name: 'robotoff', status: 'running' } as const;
+/** 103 serves the storage pbs, and the pool data has this job. */
+const serverJoins = (job: Partial<BackupJob>, server: StorageServer['guest'] = KEEPER) =>
+  all(
+    pool('web', 'data'),
+    world({
+      storageServers: [{ storage: 'pbs', host: '10.1.0.103', node: 'ovh1', guest: server }],
+      backupJobs: [backupJob('of-data', [], { pool: 'data', storage: 'pbs', ...job })],
+    }),
+  );
 const elevenPools = all(...[...'kjihgfedcba'].map((name, index) => guest(300 + index, { pool: name })));
 
 // biome-ignore format: this is a table
@@ -28,6 +40,11 @@ test.each<Row>([
   ['does not warn if it sees all guests', { dangers: [] }, pool('web', 'data'), without('VM.Audit'), without('SDN.Use', '/vms')],
   ['does not warn if it saw the guest without a pool', { dangers: [] }, pool(undefined, 'data'), without('VM.Audit')],
   ['does not deny a pool that it cannot see', lacks('Pool.Audit', '/pool/x'), pool('web', 'x'), without('Pool.Audit')],
+  ['adds no server to a job that writes to it', { refused: 'conflict', why: /serves pbs.*of-data.*into itself/ }, serverJoins({})],
+  ['adds it to a job on another storage', PLANNED, serverJoins({ storage: 'backups' })],
+  ['adds it to a pool whose job is disabled', PLANNED, serverJoins({ enabled: false })],
+  ['adds it to a pool whose job is for another node', PLANNED, serverJoins({ node: 'ovh3' })],
+  ['adds another guest to that job', PLANNED, serverJoins({}, { ...KEEPER, vmid: 110 })],
   ['offers the first ten pools', { refused: 'not-found', next: /as a, b, .* j, or/ }, pool(undefined, 'x'), elevenPools],
   ['offers no pool of a hidden guest', { next: /^create/ }, pool(undefined, 'x'), guest(110, { pool: 'web' }), hidden(110)],
 ])('set %s', (_name, expected, ...given) => expectPlan('set', expected, usual, ...given));
