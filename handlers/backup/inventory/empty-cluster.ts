@@ -7,12 +7,12 @@ import type { Backup, ClusterReader, Guest } from '../../../src/core/cluster/clu
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { unlessFailed } from '../../../src/core/failure.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../../src/core/text/format.ts';
 import { networkMarksOf } from '../../../src/core/twins/history.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { readBackupInventory } from './all-backups.ts';
+import { adviseRestoreInPlace } from './restore-advice.ts';
 import { nameStorages } from './silent-storages.ts';
 
 /** Answers `backup list` where no guest is to be seen: on a spare, or after a new installation. */
@@ -44,7 +44,7 @@ export async function emptyClusterCard(context: ReadContext): Promise<Card> {
     const last = newestBackupToRestore(guest, byVmid.get(guest.vmid) ?? []);
     return { guest, last, runsElsewhere: await runsInAnotherCluster(guest, last, reader) };
   });
-  const missing = found.find(({ runsElsewhere }) => !runsElsewhere)?.guest;
+  const missing = found.find(({ runsElsewhere }) => !runsElsewhere);
   const hasRunning = found.some(({ runsElsewhere }) => runsElsewhere);
   const rows = found.map(({ guest, last, runsElsewhere }) => [
     guestLabel(guest),
@@ -52,7 +52,9 @@ export async function emptyClusterCard(context: ReadContext): Promise<Card> {
     last?.storage ?? '',
     ...(hasRunning ? [runsElsewhere ? 'yes' : 'no'] : []),
   ]);
-  const next = missing ? howToRestore(missing) : cardText`They all run in another cluster. ${howToProveSpare(first)}`;
+  const next = missing
+    ? howToRestore(await adviseRestoreInPlace(missing.guest, missing.last, reader))
+    : cardText`They all run in another cluster. ${howToProveSpare(first)}`;
   return {
     title: `No guests, but backups of ${countOf(guests.length, 'guest')}: cluster ${reader.name}`,
     tone: missing || keyLines.length > 0 ? 'warning' : 'plain',
@@ -62,10 +64,8 @@ export async function emptyClusterCard(context: ReadContext): Promise<Card> {
   };
 }
 
-function howToRestore({ type, vmid }: Guest): CardText {
-  const restore = commandText(`${GUEST_NOUN[type]} restore`, { vmid, overwrite: 'yes', start: 'yes' });
-  return cardText`Next: restore each guest that you need, unless it still runs elsewhere. For example: ${restore}`;
-}
+const howToRestore = (example: CardText): CardText =>
+  cardText`Next: restore each guest that you need, unless it still runs elsewhere. For example: ${example}`;
 
 export const howToProveSpare = ({ vmid }: Guest): CardText =>
   cardText`To prove that a backup boots here: ${commandText('backup test', { vmid })}`;

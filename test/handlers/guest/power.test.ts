@@ -13,6 +13,7 @@ import {
   twoOff,
 } from '../../support/commands/refusal-cases.ts';
 import { guest, scenarioWith, underHa } from '../../support/commands/scenario.ts';
+import { keeping, setAside } from '../../support/commands/set-aside.ts';
 
 const FORCED = { vmid: '103', force: 'yes' };
 const crashed = guest(200, { status: 'paused', hasCrashed: true });
@@ -34,6 +35,25 @@ test.each<RefusalRow>([
   ['vm stop', 'a container as a VM', { vmid: '103' }, asIs, 'not-found', /no such guest/],
   ['ct stop', 'a guest that the asker may not see', { vmid: '103' }, asIs, 'not-found', /no such guest/, { sees: (vmid) => vmid !== 103 }],
 ])('%s refuses %s, says why and what next', expectRefusedWithAdvice);
+
+test.each([
+  [
+    'that a recovery has kept off offers',
+    { lacks: ['mp0 /srv'] },
+    [{ command: 'set', options: { vmid: '110', onboot: 'yes' } }],
+  ],
+  ['that lacks nothing does not offer', {}, []],
+])('the result of starting a guest %s Start at boot', async (_, lack, expected) => {
+  const kept = keeping([setAside({ vmid: 110, name: 'metabase' })], 0, { unsaved: [], ...lack });
+  const plan = await planOf('ct start', { vmid: '110' }, fourNodes(), { kept });
+  const { offers = [] } = (commandNamed('ct start') as ChangeCommand).result(plan, {
+    id: 'r-1',
+    state: 'done',
+    steps: [],
+    left: [],
+  });
+  expect(offers).toMatchObject(expected);
+});
 
 test('stopping an HA-managed guest says that HA will keep it down', async () => {
   const world = fourNodes();
