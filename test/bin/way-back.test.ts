@@ -112,6 +112,39 @@ test.each([
   expect(state()).toBe(after);
 });
 
+/** An image is a file that holds its version. The files of Compose decide which one `run` takes. */
+const DOCKER = `case "$*" in
+  'compose ps'*) echo c0ffee ;;
+  'inspect --format {{.Config.Image}}'*) echo service ;;
+  'inspect '*) echo something ;;
+  'tag '*) cp "$R/images/$2/version" "$R/images/$3/version" 2>/dev/null || cp -r "$R/images/$2" "$R/images/$3" ;;
+  'image inspect'*) [ -e "$R/images/$3" ] ;;
+  'image rm'*) rm -r "$R/images/$3" ;;
+  'run '*) image=$5; shift 5; node "$R/images/$image/main" "$@" ;;
+  'compose run'*)
+    case \${COMPOSE_FILE:-} in *,*/bin/compose.earlier.yaml) image=$BASCULE_EARLIER_IMAGE ;; *) image=service ;; esac
+    shift 5; node "$R/images/$image/main" "$@" ;;
+  'compose stop'*) rm -f "$R/running" ;;
+  'compose up'*) node "$R/images/service/main" init --service ;;
+esac`;
+
+test('under Compose, a kill in the restore leaves the service with the version that refuses an empty store', () => {
+  const { at, put, read, state, type } = upgradedFrom(8);
+  put('bin/docker', `#!/bin/sh\nR='${at('')}'\n${DOCKER}\n`, 0o755);
+  put('clone/data/bascule.yaml', '');
+  put('images/service/version', 'new');
+  put('images/bascule-before-migration/version', 'earlier');
+  cpSync(join(import.meta.dirname, '../../bin/bascule-compose'), at('clone/bin/bascule-compose'));
+  cpSync(at(BACKUP), at('clone/data/before-upgrade-1.gz'));
+  const restore = () => type('--back', '--restore', at('clone/data/before-upgrade-1.gz'));
+
+  put('kill-earlier-restore', '');
+  restore();
+  expect([state(), read('images/service/version')]).toEqual(['none on none', 'new']);
+  restore();
+  expect(state()).toBe('earlier on 8');
+});
+
 test('if the earlier version does not start, it says that no bot runs, and how to start it', () => {
   const { at, put, restore, state, type } = upgradedFrom(8);
   put('fail-earlier-init', '');
