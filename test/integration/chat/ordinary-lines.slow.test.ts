@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { PEOPLE } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { takeGarbled } from '../../support/platforms/garbled-text.ts';
 
 test('a line that begins with a colleague’s mention is about that colleague', async () => {
   const world = await openTestWorld({ ssh: true });
@@ -52,7 +53,9 @@ test('a job that was just added is not called NOT OK, and gets no tick before it
   await world.alice.reads('120-0 is new');
 });
 
-test('{root} in a reason or a file name stays as it was typed', async () => {
+test('{root} in a reason or a file name stays as it was typed', async ({ onTestFinished }) => {
+  // This runs once the world has closed, and so has sent its last card.
+  onTestFinished(() => expect(takeGarbled().filter((text) => !text.includes('{root}docs'))).toEqual([]));
   const world = await openTestWorld({ ssh: true });
   await world.alice.says('reboot 117 reason:"see {root}docs"');
   await world.oscar.reads('see {root}docs');
