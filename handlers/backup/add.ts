@@ -1,5 +1,7 @@
-import { defineCommand, type PlanContext } from '../../src/core/commands/command.ts';
+import { defineCommand, type PlanContext, type PlanPreview } from '../../src/core/commands/command.ts';
 import { CREATE_BACKUP_JOB } from '../../src/core/operations/backup-jobs.ts';
+import type { Plan } from '../../src/core/plans/plan.ts';
+import { retentionFromProxmox } from '../../src/core/pve/retention.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
@@ -40,9 +42,13 @@ export const backupAdd = defineCommand({
   version: 1,
   plan: (wanted, context: PlanContext<CoverIntent>) => planNewBackupJob(wanted, context),
   preview: (plan) =>
-    previewCard(plan, [
-      `The job will run ${plan.intent.schedule} and write to ${plan.intent.storage}. Retention for each guest: ${plan.intent.keep}.`,
-    ]),
+    previewCard(
+      plan,
+      [
+        `The job will run ${plan.intent.schedule} and write to ${plan.intent.storage}. Retention for each guest: ${plan.intent.keep}.`,
+      ],
+      { states: statedSettings(plan) },
+    ),
   result({ intent: { job, guests, schedule, storage, keep }, observations }, run) {
     return resultCard(`Backup job ${job} created for ${countOf(guests.length, 'guest')}`, run, [
       `The job runs ${schedule}, writes to ${storage}, and keeps ${keep} of each guest. No backup is made before its next run.`,
@@ -51,3 +57,11 @@ export const backupAdd = defineCommand({
     ]);
   },
 });
+
+/** The intent is worded for people, so the values are those of the step. */
+function statedSettings({ intent, steps: [step] }: Plan<CoverIntent>): PlanPreview['states'] {
+  if (step?.probe.kind !== 'backup-job-made') return undefined;
+  const { keep, schedule, storage, vmids } = step.probe;
+  const names = intent.guests.map((guest) => guest.replace(/^\d+ /, ''));
+  return { schedule, storage, keep: retentionFromProxmox(keep), vmid: [vmids.join(), names.join()] };
+}

@@ -82,6 +82,7 @@ export function resizePreview(plan: Plan<ResizeIntent>): PlanPreview {
   return previewCard(plan, timingLines(guestName(target), intent), {
     dangers: dangersOf('no-undo', lastingDiskLines(plan)),
     details,
+    states: { memory: intent.memory, swap: intent.swap },
   });
 }
 

@@ -80,10 +80,14 @@ export function setPreview(plan: Plan<SetIntent>): PlanPreview {
 }
 
 /** A value that its line shortens or puts in other words stays among the options. */
-function statedChanges({ onboot, pool, settings = [] }: SetIntent): PlanPreview['states'] {
+function statedChanges({ address, address6, onboot, pool, settings = [] }: SetIntent): PlanPreview['states'] {
   const spelledOut = settings.filter((change) => describeSettingChange(change).endsWith(`→ ${change.to}`));
-  return { ...Object.fromEntries(spelledOut.map(({ name, to }) => [name, to])), onboot, pool: pool?.to };
+  const addresses = { address: spellingsOf(address), address6: spellingsOf(address6) };
+  return { ...Object.fromEntries(spelledOut.map(({ name, to }) => [name, to])), ...addresses, onboot, pool: pool?.to };
 }
+
+/** People may leave the prefix length out. */
+const spellingsOf = (address: string | undefined) => address && [address, address.replace(/\/.*/, '')];
 
 function restartLines(waiting: readonly SettingChange[], { docker }: SetIntent): readonly string[] {
   const names = [...waiting.map(nameOfSetting), ...(docker?.waits ? ['features'] : [])];

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { planOf } from '../../../support/commands/call-command.ts';
 import { draw, planFor, planned } from './planned-cards.ts';
 
 test.each<[string, Record<string, string>, string | undefined]>([
@@ -58,6 +59,22 @@ test.each<[string, string, Record<string, string>, string | undefined]>([
 ])('the plan of %s that is titled “%s” leaves out of %j what it states', (command, words, options, shown) => {
   const fitting = planned.filter(({ plan }) => plan.command === command && plan.title.includes(words));
   expect(/^Options: (.*)/m.exec(draw(fitting.at(-1)!.plan, { options }).above)?.[1]).toEqual(shown);
+});
+
+// biome-ignore format: this is a table
+test.each<[string, Record<string, string>, Record<string, string>]>([
+  ['ct resize', { memory: '8192', swap: '1024' }, { memory: '8191', swap: '512' }],
+  ['backup add', { schedule: 'sat 03:00', storage: 'backups', keep: 'all', vmid: '103,110' }, { schedule: 'sun 03:00', storage: 'local', keep: '5 weekly', vmid: '103,110,117' }],
+  ['disk attach', { path: '/mnt/old' }, { path: '/mnt', replicate: 'no' }],
+  ['disk attach', { instead: 'rootfs' }, { instead: 'mp0', timeout: '5m' }],
+  ['set', { address: '10.1.0.240' }, { address: '10.1.0.24', gateway: '10.1.0.1' }],
+])('the plan of %s states %j, and shows any other value', async (name, typed, others) => {
+  const ofCommand = planned.filter(({ command }) => command.name === name);
+  const { around, options, world } = ofCommand.find((one) => 'address' in one.options) ?? ofCommand[0]!;
+  const plan = await planOf(name, { ...(options['vmid'] && { vmid: options['vmid'] }), ...typed }, world(), around);
+  const shownOf = (given: typeof typed) => /^Options: (.*)/m.exec(draw(plan, { options: given }).above)?.[1];
+  expect(shownOf(typed)).toBeUndefined();
+  expect(shownOf(others)?.match(/[a-z]+(?=:)/g)).toEqual(Object.keys(others));
 });
 
 test('a length that is only the beginning of the one in the title is kept', () => {
