@@ -60,7 +60,7 @@ export const spareTour: DemoTour = ({ world }, audit) => [
   {
     part: 'The host dies',
     title: 'See whether the guests would come back',
-    about: 'The recovery plan names the spare, which reads the same Backup Server.',
+    about: 'This plan names the spare, which reads the same Backup Server.',
     person: 'alice',
     send: 'recovery plan cluster:demo',
     happened: () => audit.has('read', 'recovery plan'),

@@ -37,10 +37,11 @@ export function chooseKeptDisks(
       why: `${nodes.join(' and ')} keep such disks`,
       next: `say which: ${nodes.map((name) => `node:${name}`).join(' or ')}`,
     });
-  if (fitting.some(({ kept }) => kept.isUnchecked))
+  const unread = fitting.find(({ kept }) => kept.isUnchecked)?.kept.aside.node;
+  if (unread !== undefined)
     throwRefusal('unavailable', {
-      why: `The old disks on ${nodes[0]} cannot be listed, since that node or their storage does not answer`,
-      next: `ask again once ${nodes[0]} and its storages are up`,
+      why: `The old disks on ${unread} cannot be listed, since that node or their storage does not answer`,
+      next: `ask again once ${unread} and its storages are up`,
     });
   if (volume !== undefined) {
     const volids = fitting.flatMap(({ disks }) => disks.map(({ volid }) => volid));

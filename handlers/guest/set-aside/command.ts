@@ -24,7 +24,7 @@ export function shutdownCommand(type: GuestType): ChangeCommand<ShutdownOptions,
   const { splitByGuest: _, ...plain } = powerCommand(type, 'shutdown');
   return {
     ...plain,
-    examples: [...plain.examples, `${plain.examples[0]} backup:yes aside:yes`],
+    examples: [...plain.examples, ...plain.examples.slice(0, 1).map((line) => `${line} backup:yes aside:yes`)],
     options: {
       ...plain.options,
       aside: optional(

@@ -155,7 +155,7 @@ async function planLeavingHa(guest: GuestDetail, context: Context) {
 }
 
 function refuseForRoot(guest: Guest, whyRoot: string | undefined, what: string, { joint }: Context): never {
-  const why = `It is stopped, and does not start at boot. ${whyRoot}`;
+  const why = `It is stopped, and does not start at boot. ${whyRoot ?? 'Only root can set it aside'}`;
   const next = cardText`as root on ${guest.node}: ${asCode(setAsideLine([guest]))}`;
   if (joint) throw asLeftOut(new Failed(failure('conflict', { what, why, next })));
   return throwRefusal('conflict', { why, next });

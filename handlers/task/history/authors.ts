@@ -53,7 +53,7 @@ function diskChangesOf(step: PlannedStep, { vmid }: GuestKey): RequestWrites['di
         return [(change) => isItsDisk(change) && change.to === undefined];
       case 'move-disk': {
         const isOldVolume = ({ key, from, to }: ValueChange) =>
-          isUnusedDisk({ key }) && from === undefined && planned.volid.startsWith(`${to?.split(' ')[0]}:`);
+          isUnusedDisk({ key }) && from === undefined && to?.split(' ')[0] === planned.volid.split(':')[0];
         return [(change) => isItsDisk(change) && isOn(planned.storage, change.to), isOldVolume];
       }
       case 'attach-disk':

@@ -70,7 +70,7 @@ export function resolveText(text: string, lexicon: Lexicon, names: Names): Resol
 
 /** In `add note to wiki: paid until 2028`, the colon ends the name of the guest, and all after it is the note. */
 function withNoteInQuotes(text: string, { guests }: Names): string {
-  const [, opening, name = '', note] =
+  const [, opening = '', name = '', note] =
     /^(.*\b(?:note|comment|description)s? (?:to|on|of|for) )(\S+): ([^"]+)$/i.exec(text) ?? [];
   return note && guestNamed(name, guests) ? `${opening}${name} "${note.trim()}"` : text;
 }

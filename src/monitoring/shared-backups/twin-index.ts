@@ -18,7 +18,7 @@ export class TwinIndex {
   refresh(clusters: readonly string[], historyOf: HistoryOf): void {
     for (const cluster of clusters) {
       const history = historyOf(cluster);
-      const edition = `${history?.since} ${history?.edition}`;
+      const edition = [history?.since, history?.edition].join(' ');
       const before = this.#indexed.get(cluster);
       if (before?.edition === edition) continue;
       const keys = Object.entries(history?.guests ?? {})

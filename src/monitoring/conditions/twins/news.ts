@@ -38,7 +38,11 @@ export function troubleOfPairs(pairs: Pairs, cluster: string): Trouble<ToldPairs
   const offersHere = staleTwinOffers(pairs, 'here', cluster);
   return {
     key: `${twinsAlertKey(otherCluster)}${wasFoundRunning ? '/found' : ''}`,
-    told: { otherCluster, vmids, verdicts: pairs.map(({ stale, isUnseen }) => `${stale} ${isUnseen}`).join() },
+    told: {
+      otherCluster,
+      vmids,
+      verdicts: pairs.map(({ stale, isUnseen }) => `${stale ?? 'unknown'} ${isUnseen}`).join(),
+    },
     ...(wasFoundRunning ? { severity: 'warning', isQuiet: true } : { severity: 'critical' }),
     guests,
     parts: vmids.map(String),
