@@ -6,7 +6,7 @@ import { defineCommand } from '../../src/core/commands/command.ts';
 import { cardTextAsString, partsWithRoot } from '../../src/core/text/card-text.ts';
 import { formatIsoDateTime, linesAtMost } from '../../src/core/text/format.ts';
 import { alertIdOption } from '../options/index.ts';
-import { foldRoutineReplication } from './routine-replication.ts';
+import { foldRoutineReplication } from './open/routine-replication.ts';
 
 const MAX_NEWS = 30;
 

@@ -99,7 +99,7 @@ test.each<RefusalRow>([
 
 // biome-ignore format: this is a table
 test.each<Row>([
-  ['announces a full first copy', { preview: { summary: /ovh4/, lines: [], details: [/everything/] }, result: { lines: [/103-1/] } }],
+  ['announces a full first copy', { preview: { summary: /ovh4/, lines: [], details: [/everything/] }, result: { lines: ['Its job runs every 5 min.'] } }],
   ['takes a typed schedule', { sent: [{ schedule: '*/15' }] }, typed({ schedule: '*/15' })],
   ['skips a reserved number', { intent: { job: '103-2' } }, around({ reserved: ['replication/off/103-1'] })],
   ['skips that of a removed job until it is gone', { intent: { job: '103-3' } }, otherJob('103-1', { target: 'ovh2', removing: true }), around({ reserved: ['replication/off/103-2'] })],

@@ -7,7 +7,8 @@ import { keeping, setAside } from '../../../support/commands/set-aside.ts';
 import { withDestroyedGuests } from './in-place-plans.ts';
 
 const COMMAND = restoreCommand('lxc', []);
-const reserved = (vmid: number) => around({ kept: keeping([setAside({ vmid, isNumberHeld: true })]) });
+const reserved = (vmid: number, name = `gone-${vmid}`) =>
+  around({ kept: keeping([setAside({ vmid, name, isNumberHeld: true })]) });
 
 // biome-ignore format: this is a table
 test.each<[string, object, RegExp, ...Given[]]>([
@@ -17,6 +18,7 @@ test.each<[string, object, RegExp, ...Given[]]>([
   ['refuses another number', { vmid: '110', overwrite: true, confirm: 111 }, /confirm:111 is not its number/],
   ['brings a destroyed guest back', { vmid: '501', node: 'ovh1', overwrite: true }, /^restore$/],
   ['records the old disks of a guest that was set aside', { vmid: '501', node: 'ovh1', overwrite: true }, /^restore keep$/, reserved(501)],
+  ['gives a reserved number to no other guest', { vmid: '501', node: 'ovh1', overwrite: true }, /reserved for another guest/, reserved(501, 'other')],
   ['takes no guest that exists into a list', { vmid: '110', overwrite: true }, /this one exists/, jointly()],
 ])('a restore %s', async (_, values, expected, ...given) => {
   const context = contextOf(scenarioWith(world({ backups: [backup(110, 11), backup(501, 11)] }), withDestroyedGuests, ...given));

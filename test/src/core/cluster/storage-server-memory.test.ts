@@ -60,7 +60,7 @@ test.each<[string, number, string[], ...Given[]]>([
 
 test.each([
   ['the server', [103], STAYS],
-  ['another guest', [101], []],
+  ['another guest', [110], []],
   ['no guest', [], []],
 ])('without a memory, a question about %s reads no other guest', async (_name, suspects, expected) => {
   const reader = contextOf(scenarioWith(world({ diskServers: { nas: '10.1.0.103' } }))).everything;

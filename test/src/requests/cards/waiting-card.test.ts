@@ -14,12 +14,17 @@ const ACCESS = /\b(access|logs? in|GitHub keys|can then open)\b/i;
 const IN_WORDS: Record<string, string> = { sudo: 'sudo', overwrite: 'replace', start: 'started' };
 const DENIES = /\b(no|not|nothing|never|without)\b/i;
 
+/** Memory without a unit is in MiB, and a plan says it in GiB. */
+function asShown(name: string, value: string): string {
+  if (name === 'memory' && Number(value) % 1024 === 0) return `${Number(value) / 1024}g`;
+  return (value === 'yes' && IN_WORDS[name]) || value.replace(/^@/, '').toLowerCase();
+}
+
 describe.each(planned)('$title', ({ command, options, plan }) => {
   test('shows every option that was typed', () => {
     const { above } = draw(plan, { options });
     const asTyped = above.toLowerCase().replaceAll(/(?<=\d) (g|m|h|d)(ib|inutes?|ours?|ays?)?\b/g, '$1');
-    for (const [name, value] of Object.entries(options))
-      expect(asTyped).toContain((value === 'yes' && IN_WORDS[name]) || value.replace(/^@/, '').toLowerCase());
+    for (const [name, value] of Object.entries(options)) expect(asTyped).toContain(asShown(name, value));
     const all = Object.fromEntries(Object.keys(command.options).map((name) => [name, `my-${name}!`]));
     const withAll = draw(plan, { options: all }).above;
     for (const value of Object.values(all)) expect(withAll).toContain(value);

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { foldRoutineReplication } from '../../../handlers/alert/routine-replication.ts';
-import { worded } from '../../../src/core/alerts/advice.ts';
-import type { News } from '../../../src/core/alerts/news.ts';
-import { cardText } from '../../../src/core/text/card-text.ts';
-import { guestPart } from '../../../src/core/text/parts.ts';
+import { foldRoutineReplication } from '../../../../handlers/alert/open/routine-replication.ts';
+import { worded } from '../../../../src/core/alerts/advice.ts';
+import type { News } from '../../../../src/core/alerts/news.ts';
+import { cardText } from '../../../../src/core/text/card-text.ts';
+import { guestPart } from '../../../../src/core/text/parts.ts';
 
 const OF_OUTAGE = { cluster: 'off', incident: 'node/ovh2', phase: 'goes-on', severity: 'info', at: 200 } as const;
 const lostChanges: News = { ...OF_OUTAGE, kind: 'replication-followup-of-failover', ...worded('Lost changes') };

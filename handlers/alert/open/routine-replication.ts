@@ -1,6 +1,6 @@
-import { worded } from '../../src/core/alerts/advice.ts';
-import type { News } from '../../src/core/alerts/news.ts';
-import { vmidsIn } from '../../src/core/text/parts.ts';
+import { worded } from '../../../src/core/alerts/advice.ts';
+import type { News } from '../../../src/core/alerts/news.ts';
+import { vmidsIn } from '../../../src/core/text/parts.ts';
 
 /** In an outage, every replication job is reversed or waits. Line by line, that would bury what else has happened. */
 
