@@ -106,3 +106,21 @@ test.each([
   run(line.service('ct:103', { node: 'ovh3' }), 'ovh3');
   expect(failoversIn(line.until(1300))).toEqual(failovers);
 });
+
+test.each([
+  ['is recovered if it was only started there', false, true],
+  ['is not, if its returned node has migrated it', true, false],
+])('a guest without HA that is elsewhere after a pause %s', (_, hasMigrated, isRecovered) => {
+  const line = new Timeline().guest(103, 'shop', 'ovh2');
+  line.guests[104] = { name: 'wiki', node: 'ovh2', status: 'running', type: 'lxc' };
+  die(line.until(60), 'ovh2');
+  isAway(line.until(150), 900);
+  task(line, 'vzrestore', 'ovh3', 420, 480);
+  const ofWiki = { id: '104', user: 'root@pam', status: 'OK' };
+  if (hasMigrated)
+    line.tasks.push({ ...ofWiki, node: 'ovh2', type: 'vzmigrate', starttime: T0 + 700, endtime: T0 + 730 });
+  line.tasks.push({ ...ofWiki, node: 'ovh1', type: 'vzstart', starttime: T0 + 725, endtime: T0 + 728 });
+  line.guests[104].node = 'ovh1';
+  const moves = JSON.stringify(told(withNodeBack(line).observations));
+  expect(/"vmid":104[^{}]*"to":"ovh1"/.test(moves)).toBe(isRecovered);
+});
