@@ -45,6 +45,8 @@ const ROWS: readonly Row[] = [
   [[OVERWRITE], ['nas'], /The guest serves nas.*verify the backup on the Backup Server/s],
   [[OVERWRITE], ['largeThinDisk'], /passed no verification or test.*verify the backup on the Backup Server/s],
   [['guest destroy'], ['mountWithoutBackup', 'diskWithoutBackup'], /No backup holds (mp0|scsi1).*in Proxmox, tick Backup/s, /^running$/],
+  // Their backups cannot be tested here, and the server has no job that verifies.
+  [['guest destroy'], ['privileged', 'usbDevice', 'largeThinDisk'], /not verified yet.*verify it on the Backup Server/s, /^running$/],
   [['ha add'], ON_THIN_POOL, /pve1 has no copy of.*to ZFS or shared storage/s],
   [['ha add'], ['bindMount'], /mp0 is \/mnt\/photos of pve2.*shared=1/s],
   // The refusal of the replication that this advises names the setting.

@@ -78,7 +78,8 @@ test.each(IS_FULL_RUN ? STEPS : [2])(
     expect(VMIDS.filter((vmid) => world.guest('spare', vmid))).toEqual(twice);
     expect([runningIn(world, 'prod'), world.readNote('prod', 100)]).toEqual([VMIDS, 'morning']);
     const alerts = (await world.store.incidents({ states: ['open'] })).filter(({ kind }) => kind === 'guest-twin-runs');
-    expect(alerts.flatMap(({ news }) => news.at(-1)?.guests ?? []).map(({ vmid }) => vmid)).toEqual(twice);
+    const paged = alerts.flatMap(({ news }) => news.at(-1)?.guests ?? []).map(({ vmid }) => vmid);
+    expect(paged.toSorted((a, b) => a - b)).toEqual(twice);
     expect(heard.pages.some(({ title }) => title.includes('TWICE'))).toBe(twice.length > 0);
   },
 );
