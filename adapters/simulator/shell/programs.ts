@@ -101,7 +101,6 @@ const guestTool =
       return callApiAndWait(context, 'POST', `${guestPath}/status/${verb}`);
     if (verb === 'migrate') return callApiAndWait(context, 'POST', `${guestPath}/migrate`, { target: words[2] ?? '' });
     if (verb === 'set') return callApiAndWait(context, 'PUT', `${guestPath}/config`, options);
-    if (verb === 'set') return callApiAndWait(context, 'PUT', `${guestPath}/config`, options);
     if (verb === 'snapshot')
       return callApiAndWait(context, 'POST', `${guestPath}/snapshot`, { snapname: words[2] ?? '', ...options });
     if (verb === 'restore' && type === 'lxc')
