@@ -40,8 +40,12 @@ export function findStaleTwin(here: Runs, there: Runs, at = Infinity): StaleTwin
 
 function kindOfStart(run: GuestRun, otherRuns: readonly GuestRun[]) {
   if (run.wasUnseen) return 'resumed';
-  const overlaps = ({ from, seenAt, wasUnseen, until = Infinity }: GuestRun) =>
-    (wasUnseen ? seenAt : from) <= run.seenAt && until >= run.from;
-  if (!otherRuns.some(overlaps)) return 'alone';
-  return run.isFirst && run.seenAt - run.from > NOTICED_WITHIN ? 'unobserved' : 'beside';
+  const overlapping = otherRuns.filter(
+    ({ from, seenAt, wasUnseen, until = Infinity }) => (wasUnseen ? seenAt : from) <= run.seenAt && until >= run.from,
+  );
+  if (overlapping.length === 0) return 'alone';
+  if (!run.isFirst) return 'beside';
+  if (run.seenAt - run.from > NOTICED_WITHIN) return 'unobserved';
+  // A host may boot between the start of a restored guest and the poll that shows it.
+  return overlapping.every(({ from }) => from > run.from) ? 'alone' : 'beside';
 }

@@ -9,6 +9,9 @@ const resumed = (from: number, seenAt: number) => ran(from, undefined, { seenAt,
 // biome-ignore format: one case on each line
 test.each<[string, GuestRun[], GuestRun[], StaleTwin | undefined]>([
   ['the host boots after the spare has taken over', [ran(0, 100), ran(900)], [ran(500, undefined, first)], 'here'],
+  ['it boots before the spare’s copy is noticed', [ran(0, 100), ran(510, undefined, { seenAt: 520 })], [ran(500, undefined, { ...first, seenAt: 520 })], 'here'],
+  ['both are noticed only much later', [ran(0, 100), ran(510, undefined, { seenAt: 5000 })], [ran(500, undefined, { ...first, seenAt: 5000 })], undefined],
+  ['it has booted just before the spare’s copy', [ran(0, 100), ran(490, undefined, { seenAt: 520 })], [ran(500, undefined, { ...first, seenAt: 520 })], 'there'],
   ['the spare’s copy reboots beside it', [ran(0, 100), ran(900)], [ran(500, 1000, first), ran(1100)], 'here'],
   ['a standby is started beside the original', [ran(0)], [ran(500, undefined, first)], 'there'],
   ['a standby that was once tried takes over', [ran(0, 1000), ran(3000)], [ran(500, 600, first), ran(2000)], 'here'],
