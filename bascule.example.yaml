@@ -75,7 +75,7 @@ readonly: true
 #         ca: kubernetes-ca.pem
 #       backups:                                 # of what Proxmox does not back up
 #         elsewhere: { key: in the office safe } # those that the bot cannot see
-#     shell:                                     # SSH to the nodes, for what the API cannot do: bascule setup node
+#     shell:                                     # the node account, for what the API cannot do: bascule setup node
 #       key: ${env:NODE_KEY}                     # or ${file:bascule_ed25519}, or agent: /run/bascule/agent.sock
 #       nodes:                                   # read the host keys on their consoles
 #         ovh1: { host: 192.0.2.11, hostKeys: ['SHA256:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA'] }

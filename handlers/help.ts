@@ -121,9 +121,7 @@ function howToAllow(entries: readonly MenuEntry[]): readonly CardText[] {
   if (steps.has('changes'))
     return [cardText`This bot is read-only. An admin allows changes with ${asCode(initCommandLine('changes'))}`];
   if (steps.has('ssh'))
-    return [
-      cardText`This bot has no SSH access to the nodes. An admin gives it with ${asCode(initCommandLine('ssh'))}`,
-    ];
+    return [cardText`This bot has no node account. An admin sets it up with ${asCode(initCommandLine('ssh'))}`];
   return [];
 }
 

@@ -336,7 +336,7 @@ export class WorkerGate implements WorkerGateControl {
     await this.#run(work, read, () => this.#send(read), true);
   }
 
-  /** It is undefined without SSH, and for a node program that cannot tell. */
+  /** It is undefined without the node account, and for a node program that cannot tell. */
   async #countHeldWorkers(node: string): Promise<number | undefined> {
     const nodes = this.#records.parts?.nodes;
     if (!nodes?.has(node)) return undefined;

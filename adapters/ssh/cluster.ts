@@ -3,7 +3,7 @@ import type { NodeProgramTransport, SshConnection } from '../../src/core/node-pr
 import { nodeReader } from './reader.ts';
 import { nodeWriter } from './writer.ts';
 
-/** Wraps SSH access to the nodes of one cluster in the reader and the writer that the rest of the bot uses. */
+/** Wraps the node account of one cluster in the reader and the writer that the rest of the bot uses. */
 export function connectNodes(cluster: string, ssh: NodeProgramTransport, clock: Clock): SshConnection {
   return {
     cluster,

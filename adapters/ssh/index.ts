@@ -74,10 +74,10 @@ export function openSsh(options: SshAccessOptions): NodeProgramTransport {
 
 function failUnknownNode(name: string, nodeNames: readonly string[]): never {
   let next = 'name the nodes under shell in the config';
-  if (nodeNames.length > 0) next = `nodes with SSH access: ${nodeNames.join(', ')}`;
+  if (nodeNames.length > 0) next = `nodes that have one: ${nodeNames.join(', ')}`;
   return fail('not-found', {
     what: 'The node was not asked',
-    why: `there is no SSH access to a node ${JSON.stringify(name.slice(0, 100))}`,
+    why: `the bot has no node account on ${JSON.stringify(name.slice(0, 100))}`,
     next,
     sent: 'no',
   });
@@ -118,5 +118,5 @@ function assertValidHost(name: string, { host, port = 22, hostKeys }: SshHost): 
 }
 
 function failBadOptions(why: string, next: string): never {
-  return fail('bad-input', { what: 'SSH access to the nodes does not work', why, next, sent: 'no' });
+  return fail('bad-input', { what: 'The node account (SSH) does not work', why, next, sent: 'no' });
 }

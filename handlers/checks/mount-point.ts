@@ -68,7 +68,7 @@ async function lookAtPath(
   path: string,
   { nodes }: CheckContext,
 ): Promise<Attempt<FileFacts | undefined>> {
-  if (!nodes.has(node)) return { failed: `the bot has no SSH access to ${node}` };
+  if (!nodes.has(node)) return { failed: `the bot has no node account on ${node}` };
   const seen = await attempt(() => nodes.stat(node, vmid, { path }, 'live'));
   return 'failed' in seen && seen.reason === 'no-such-path' ? { value: undefined } : seen;
 }

@@ -94,7 +94,7 @@ function cardOf(
     ...advice.lines,
     ...advice.details,
   ];
-  if (nodes.hasNoSsh) details.push('Logins to the nodes are not checked: the bot has no SSH access to them.');
+  if (nodes.hasNoSsh) details.push('Logins to the nodes are not checked: the bot has no node account.');
 
   const nodeRows = brokenNodes.flatMap(({ node, breaches }) => breaches.map(({ says }) => [node, says]));
   const hasRules = Object.values(withUnchosenRules(context.defaults).rules).includes(true);

@@ -127,7 +127,7 @@ function findPlaceProblems({ clusters, nodes }: DeclaredScript, config: Pick<Con
   const unknown = clusters?.find((cluster) => !all.includes(cluster));
   if (unknown !== undefined) return [`.clusters: there is no cluster ${unknown}`];
   const shells = (clusters ?? all).map((cluster) => config.clusters[cluster]?.shell);
-  // Without SSH access the command itself says how to get it.
+  // Without the node account the command itself says how to get it.
   if (nodes === undefined || nodes === 'all' || shells.includes(undefined)) return [];
   const reached = shells.flatMap((shell) => Object.keys(shell?.nodes ?? {}));
   return nodes.filter((node) => !reached.includes(node)).map((node) => `.nodes: ${node} is not in shell.nodes`);

@@ -27,7 +27,7 @@ import {
 export interface ClusterSetupsParts {
   readonly config: Pick<Config, 'clusters' | 'readonly'>;
   readonly clusters: ReadonlyMap<string, Pick<ClusterConnection, 'reader' | 'addressOf'>>;
-  /** The bot has SSH access to these clusters. */
+  /** The bot has the node account in these clusters. */
   readonly ssh: ReadonlyMap<string, { readonly reader: Pick<NodeReader, 'hello'> }>;
   readonly commands: ReadonlyMap<string, Command>;
   readonly clock: Pick<Clock, 'now'>;

@@ -105,7 +105,7 @@ function mayDoWithoutSsh(command: Needs, { rights }: ClusterSetup): boolean {
 
 function whyNoSsh(command: Needs, setup: ClusterSetup): string | undefined {
   if (setup.hasSsh || mayDoWithoutSsh(command, setup)) return undefined;
-  return 'This takes SSH access to the nodes, and the bot has none.';
+  return 'This needs the node account, and the bot has none.';
 }
 
 /** One node that allows the command is enough to try it. */

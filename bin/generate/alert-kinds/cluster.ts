@@ -31,7 +31,11 @@ export const NODES = {
   'node-unreachable-brief': { reports: 'A node is back before its outage became critical.' },
   'node-back-from-maintenance': { reports: 'A node has left maintenance mode.' },
   'host-trouble': [
-    ['A service of a node has failed for 5 min; without SSH, for up to 20 min.', 'warning', 'The service runs.'],
+    [
+      'A service of a node has failed for 5 min; without the node account, for up to 20 min.',
+      'warning',
+      'The service runs.',
+    ],
     ['A clock is over 50 ms off or not synchronised for 10 min (chrony, SSH).', 'warning', 'The clock is right.'],
     [
       'CPU is at 90 % or memory at 95 % for 30 min. The ZFS cache and running backups are allowed for.',

@@ -60,7 +60,7 @@ export const STORAGE = {
     ['An SSD has 10 % (`watch.driveWorn`) or 60 days of its life left.', ['warning', 'error'], 'It is replaced.'],
     ['A ZFS pool has been writing one transaction group for 5 min (SSH).', 'critical', 'The write completes.'],
     [
-      'A ZFS command [hangs](what-is-checked.md#reads-that-hang) for 10 min, or for 3 min with SSH.',
+      'A ZFS command [hangs](what-is-checked.md#reads-that-hang) for 10 min, or for 3 min with the node account.',
       ['warning', 'error'],
       'The hang is over.',
     ],

@@ -100,7 +100,8 @@ function describeWhatRan(plan: Plan<TestIntent>, { steps }: RunRecord): string {
   const units = describeFailedUnits(checked);
   if (units) return `The copy started. ${units}`;
   if (wereUnitsListed(checked)) return 'The copy started, and no service or database in it failed.';
-  let why = hasSsh === false ? `the bot has no SSH access to ${node}` : `the program on ${node} could not look into it`;
+  let why =
+    hasSsh === false ? `the bot has no node account on ${node}` : `the program on ${node} could not look into it`;
   if (plan.intent.services) why = 'the bot could not list them, which needs systemd in the container';
   return `The copy started. Its services were not checked: ${why}.`;
 }

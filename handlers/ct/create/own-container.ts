@@ -26,7 +26,7 @@ export async function planWithOwnAccess<R extends InitialAccessRequest>(
   if (!previous) {
     try {
       if ((await everything.nodes()).some(({ name }) => nodes.has(name))) return await plan(own);
-      noLogin = 'The bot has no SSH access to the nodes';
+      noLogin = 'The bot has no node account';
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
       noLogin = error.failure.parameters?.['github'] ? 'That needs github:LOGIN in the request' : error.why;

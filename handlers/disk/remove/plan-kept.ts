@@ -76,7 +76,7 @@ async function planOnNode(one: ChosenKeptDisks, all: readonly ChosenKeptDisks[],
   const { cluster, node, type, vmid } = aside;
   const disks = disksOnlyOnNode(one);
   if (disks.length === 0) return [];
-  if (!nodes.has(node)) refuseWithRootLines(`The bot has no SSH access to ${node}`, all, context);
+  if (!nodes.has(node)) refuseWithRootLines(`The bot has no node account on ${node}`, all, context);
   if (!(await mayFreeKeptDisks(node, nodes))) {
     const allow = asCode(`bascule setup node --verbs guest.free --node ${node}`);
     refuseWithRootLines(cardText`${node} does not let the bot delete old disks. To allow that: ${allow}`, all, context);

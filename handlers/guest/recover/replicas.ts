@@ -365,7 +365,7 @@ function refuseWithoutSsh(
   candidates: readonly string[],
 ): never {
   const to = candidates[0] ?? 'the other node';
-  const why = `The bot has no SSH access to ${candidates.join(' or ') || 'any node that is up'}, and Proxmox has no API call for this`;
+  const why = `The bot has no node account on ${candidates.join(' or ') || 'any node that is up'}, and Proxmox has no API call for this`;
   if (jobs.some((job) => job.target === to && job.lastSeenWithReplacedDisks))
     throwRefusal('unavailable', {
       why: `${why}. The copy on ${to} is from before the guest was restored`,

@@ -11,7 +11,7 @@ export type StepOrReason = { readonly step: PlannedStep } | { readonly why: stri
 
 /** Says why the node would refuse the call. That the copy does not exist yet is no reason. */
 export async function whyNodeWouldRefuse(call: NodeCall, { nodes }: PlanContext): Promise<string | undefined> {
-  if (!nodes.has(call.node)) return `the bot has no SSH access to ${call.node}`;
+  if (!nodes.has(call.node)) return `the bot has no node account on ${call.node}`;
   try {
     await nodes.dryRun(call);
   } catch (error) {

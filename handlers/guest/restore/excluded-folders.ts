@@ -35,7 +35,7 @@ export async function assertNoExcludedData(
 async function describeExcludedData(pattern: string, { node, vmid }: GuestDetail, { nodes }: PlanContext) {
   const path = folderAroundMatches(pattern);
   if (path === undefined) return `${pattern} (may match in any folder)`;
-  if (!nodes.has(node)) return `${pattern} (cannot be checked without SSH)`;
+  if (!nodes.has(node)) return `${pattern} (not checked: no node account)`;
   const seen = await attempt(() => nodes.stat(node, vmid, { path }, 'live'));
   if ('failed' in seen) return seen.reason === 'no-such-path' ? undefined : `${pattern} (not checked: ${seen.failed})`;
   if (seen.value.type === 'directory' && seen.value.entries === 0) return undefined;

@@ -37,7 +37,7 @@ export async function searchPxarExcludes(
   const doubt = (why: string): Fact[] => [
     { label: mayLack(backup), value: `what ${EXCLUDE_FILE} files leave out, since ${why}`, stands: 'among-dangers' },
   ];
-  if (!nodes.has(guest.node)) return doubt('the bot cannot search for them without SSH');
+  if (!nodes.has(guest.node)) return doubt('the bot has no node account to search for them');
   const search = new Search(guest, nodes);
   const hasEnded = await within(
     toMs(SEARCH_SECONDS),

@@ -114,7 +114,7 @@ async function rehearseSettingAside(
   { nodes, reader }: Context,
 ): Promise<{ readonly aside?: SetAside; readonly whyRoot?: string }> {
   const { node, type, vmid } = guest;
-  if (!nodes.has(node)) return { whyRoot: `The bot has no SSH access to ${node}` };
+  if (!nodes.has(node)) return { whyRoot: `The bot has no node account on ${node}` };
   try {
     const { config, digest } = await nodes.lostGuest(node, { vmid, type, from: node, aside: true });
     if (digest === undefined) return { whyRoot: `${node} does not report its configuration` };

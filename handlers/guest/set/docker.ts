@@ -30,7 +30,7 @@ export async function planDocker(isAllowed: boolean, scene: SetScene): Promise<S
     .join(',');
   if (!context.nodes.has(node)) {
     const next = cardText`run this on ${node}, and reboot the container: ${asCode(`pct set ${vmid} --features ${quoteForShell(features)}`)}`;
-    throwRefusal('conflict', { why: `Only root may set keyctl, and the bot has no SSH access to ${node}`, next });
+    throwRefusal('conflict', { why: `Only root may set keyctl, and the bot has no node account on ${node}`, next });
   }
   const call = nodeCall({ cluster: context.reader.name, node }, 'ct.features', { vmid, ...wanted });
   await asRefusal(() => context.nodes.dryRun(call));

@@ -58,7 +58,7 @@ export async function chooseGuestsToSearch(
   };
 }
 
-/** `searched` leaves out the guests where the bot has no SSH access, and the VMs that root has not allowed. */
+/** `searched` leaves out the guests where the bot has no node account, and the VMs that root has not allowed. */
 async function listGuests({ reader, nodes }: Cluster, whole: ClusterReader, vmid: number | undefined) {
   const vmidsOf = (guests: readonly Guest[]) => new Set(guests.map((guest) => guest.vmid));
   const meant = (await reader.guests()).filter((guest) => (vmid ? guest.vmid === vmid : nodes.has(guest.node)));

@@ -11,7 +11,7 @@ interface SystemDescription {
   readonly foundBy: CardText;
 }
 
-const NEEDS_SSH = 'The bot needs SSH access to the nodes for that: shell: in its config.';
+const NEEDS_SSH = 'The bot needs the node account for that: shell: in its config.';
 
 export const SYSTEM_DESCRIPTIONS: Readonly<Record<SystemName, SystemDescription>> = {
   ceph: {
@@ -64,7 +64,7 @@ export const SYSTEM_DESCRIPTIONS: Readonly<Record<SystemName, SystemDescription>
   web: {
     title: 'Web sites',
     words: 'site sites ports certificates',
-    foundBy: 'They are those of house.proxy, which needs SSH access to its node, and the addresses in systems.web.',
+    foundBy: 'They are those of house.proxy, which needs the node account, and the addresses in systems.web.',
   },
   services: {
     title: 'Services',

@@ -86,7 +86,7 @@ function answerLine(
   if (seen?.ping === 'silent')
     return `The VM did not answer pings from ${node}. It may still be booting, or a firewall may block them. If the login fails, open its console in Proxmox.`;
   if (setup) return 'The VM has booted. The login was not tried.';
-  let why = seen?.why ?? `the bot has no SSH access to ${node}`;
+  let why = seen?.why ?? `the bot has no node account on ${node}`;
   if (ip === undefined) why = 'its address is not known';
   return `The bot could not check whether the VM has booted: ${why}.`;
 }

@@ -298,7 +298,7 @@ const guestChoice = ({ name, node, status, vmid }: Guest): CompletionChoice => (
 const chosenNode = async ({ options }: CompletionQuery, reader: VisibleCluster): Promise<string | undefined> =>
   options['node'] ?? (await reader.nodes()).find(({ online }) => online)?.name;
 
-/** The container that was typed, if the bot has SSH access to its node and the policies allow the person this action. */
+/** The container that was typed, if its node has the node account and the policies allow the person this action. */
 type ActionWithRisk = readonly [action: string, risk: RiskLevel];
 const READ_CONTENTS: ActionWithRisk = ['file.contents', 'read'];
 

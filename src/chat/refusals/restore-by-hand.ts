@@ -11,7 +11,7 @@ import { cardText, commandText } from '../../core/text/card-text.ts';
 import { numberGuests } from '../../core/text/say-once.ts';
 import { mapWithLimit } from '../../core/waiting/slices.ts';
 
-/** Without SSH the bot cannot set the configs of a failed node aside. Once root has, it can restore the guests. */
+/** Setting the configs of a failed node aside needs the node account. Once root has done it, the bot can restore. */
 
 export interface RestoreByHand {
   readonly lines: readonly CardText[];

@@ -48,7 +48,7 @@ function describeReach(privileges: readonly string[]): string {
   return 'can fill storages';
 }
 
-/** Every right that would list backups can also delete them, so only SSH is recommended. */
+/** Every right that would list backups can also delete them, so only the node account is recommended. */
 export async function backupFileFindings(connection: ClusterConnection, hasSsh: boolean): Promise<DoctorFinding[]> {
   const reader = connection.reader();
   const [rights, storages] = await Promise.all([reader.permissions(), reader.backupStorages()]);

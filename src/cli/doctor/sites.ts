@@ -63,7 +63,7 @@ function proxyChecks(cluster: string, entry: ClusterConfig, config: Config): Doc
       if (!proxy) return notMonitored(`the token sees no guest ${vmid}`, 'check house.proxy.vmid');
       if (proxy.status !== 'running') return notMonitored(`${vmid} does not run`, 'start it');
       if (!shell?.nodes[proxy.node])
-        return notMonitored(`there is no SSH access to ${proxy.node}`, 'bascule init --ssh');
+        return notMonitored(`the bot has no node account on ${proxy.node}`, 'bascule init --ssh');
       return withNodes(cluster, shell, async (nodes) => [await proxyFinding(about, proxy, nodes)]);
     });
   return [{ about, look }];

@@ -15,7 +15,7 @@ export const initFlags = {
   changes: { says: 'Gives the bot a token that may change things, instead of one that only reads.' },
   'backup-rights': { says: 'Lets the reading token see inside backups. It can then also make and delete them.' },
   'backup-tests': { says: 'Boots each guest from its backup once a month, at night. It needs --changes.' },
-  ssh: { says: 'Adds the account of the bot on the nodes.' },
+  ssh: { says: 'Adds the node account, with which the bot logs in to the nodes over SSH.' },
   login: {
     value: 'USER',
     says: 'Your account on the nodes: root, or one with sudo. Default: the one that init saved.',

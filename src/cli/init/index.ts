@@ -136,7 +136,7 @@ export async function askQuestions(options: OptionValues): Promise<InitOutcome> 
     say('An old secret is not yet known to be revoked. This run goes on with that, also if you change nothing else.');
   else if (isUpToDate && !options.service)
     print(
-      'Everything is set up. To let the bot change things: --changes. SSH to the nodes: --ssh. Another cluster: --pve-address. A new token or key: --replace.',
+      'Everything is set up. To let the bot change things: --changes. The node account: --ssh. Another cluster: --pve-address. A new token or key: --replace.',
     );
   if (isAllDone && terminal && !options.service) {
     const adding = { cluster: clusterStep(run), backupServer: backupServerStep(run) };

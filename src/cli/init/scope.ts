@@ -7,7 +7,11 @@ import type { Prompter } from './types.ts';
 const SCOPES = [
   { value: 'watch', label: 'watch', hint: 'post alerts and answer questions, but change nothing' },
   { value: 'change', label: 'change', hint: 'also create, start, replicate and back up guests, with approvals' },
-  { value: 'everything', label: 'everything', hint: 'also what needs SSH: recover, updates, logins, file restores' },
+  {
+    value: 'everything',
+    label: 'everything',
+    hint: 'also what needs the node account (SSH): recover, updates, logins, file restores',
+  },
 ];
 
 /** Resolves with whether the bot may change things. `--changes` and `--no-changes` answer in place of the person. */

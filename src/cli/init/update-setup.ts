@@ -84,7 +84,7 @@ async function findUpdates(cluster: ClusterInDraft, run: InitRun): Promise<reado
   const newNodes = nodesWithoutLogin(survey, entry).filter((node) => isWanted(`${SETUP_KEYS.ssh}/${node}`));
   if (newNodes.length > 0 && run.flags.ssh === undefined)
     updates.push((prompter) => {
-      prompter.say(`\nThe bot has no account on ${newNodes.join(', ')}.`);
+      prompter.say(`\nThe bot has no node account on ${newNodes.join(', ')}.`);
       if (run.canAsk && entry.shell?.key)
         return sshStep({ ...run, meant: { name } }, undefined, newNodes).run(prompter, draft);
       const command = entry.shell?.key ? 'init --ssh' : 'setup node --public-key FILE';

@@ -52,7 +52,7 @@ export function chooseNodes(words: readonly string[], options: OptionValues): Ch
   if (!shell)
     return fail('bad-input', {
       what: NOTHING_CHANGED,
-      why: `the config gives the bot no SSH access to the nodes of ${cluster}`,
+      why: `the config has no node account (shell:) for ${cluster}`,
       next: `${howToCall('init --ssh')} sets it up. For a node that the config does not name, print the script with --script`,
     });
   const logins = loginsToNodes(entry, options);

@@ -21,7 +21,7 @@ export interface NodesLeft {
 
 /**
  * Without names, these are all nodes and copy hosts. A name that several clusters have means each of them. The list is
- * empty where the bot has no SSH access.
+ * empty where the bot has no node account.
  */
 export function nodesToUpdate(words: readonly string[], config: Config, options: OptionValues): NodesOfCluster[] {
   const what = 'Nothing was changed';

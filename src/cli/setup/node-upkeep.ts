@@ -15,7 +15,7 @@ export async function updateNodePrograms(names: readonly string[], options: Opti
   if (options.script) return printScript(nodeUpdateScript());
   const clusters = nodesToUpdate(names, readConfig(options.config, process.env, 'none'), options);
   if (clusters.length === 0) {
-    print('There is nothing to update: the bot has no SSH access to the nodes, so it uses no program there.');
+    print('There is nothing to update: the bot has no node account, so it uses no program on the nodes.');
     return 0;
   }
   print(`The script replaces ${NODE_PROGRAM_PATH}, and leaves the node's config as it is.\n${describeKeyRights()}`);

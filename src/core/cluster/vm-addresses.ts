@@ -49,7 +49,7 @@ const AGENT_PATIENCE = 2;
 const AGENT_PATIENCE_OVER_SSH = 3;
 
 const MAY_NOT_ASK_AGENT =
-  'the bot may not ask its guest agent. That needs VM.GuestAgent.Audit on Proxmox VE 9, or SSH to the node';
+  'the bot may not ask its guest agent. That needs VM.GuestAgent.Audit on Proxmox VE 9, or the node account';
 
 export type AgentAddresses = Reported & { readonly agent?: 'frozen' | 'skipped' };
 

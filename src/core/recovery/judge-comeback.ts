@@ -133,7 +133,7 @@ function judgeStartFromCopy(source: CopySource, facts: ComebackFacts): Comeback 
 }
 
 function whyBotCannotAct(privilege: string, { guest, hasNodeProgram, rights }: ComebackFacts): string | undefined {
-  if (!hasNodeProgram) return 'The bot has no account on the nodes';
+  if (!hasNodeProgram) return 'The bot has no node account';
   // Where the rights cannot be read, Proxmox has the last word.
   if (rights.size === 0) return undefined;
   if (hasPrivilegeOnPath(rights, `/vms/${guest.vmid}`, privilege)) return undefined;

@@ -16,7 +16,7 @@ export const isSilencing = (action: string): boolean => action === 'alert.silenc
 
 /**
  * The steps that a command needs before it can work at all, in the order in which they are taken. The list is empty for
- * a command that works in every set-up. With SSH some of those show or do more, such as `node drain` with HA guests.
+ * a command that works in every set-up. With the node account some show or do more, like `node drain` with HA guests.
  */
 export function initStepsFor({ action, risk, needsSsh }: CommandNeeds): readonly SetupStep[] {
   const steps: SetupStep[] = [];

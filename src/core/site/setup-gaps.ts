@@ -83,7 +83,7 @@ export async function findSetupGaps(connection: ClusterConnection, survey: Addre
   for (const node of nodesWithoutLogin(survey, setup))
     gaps.push({
       key: `${SETUP_KEYS.ssh}/${node}`,
-      says: `Bascule has no account on ${node}, so it cannot recover guests there`,
+      says: `Bascule has no node account on ${node}, so it cannot recover guests there`,
     });
   const known = setup.rights && Object.values(setup.rights).flatMap(Object.keys);
   const isInDoubt = !known || (known.includes('VM.PowerMgmt') && !known.includes('VM.Replicate'));

@@ -24,7 +24,7 @@ interface SiteNeed {
   readonly says: { readonly why: string; readonly next: CardText };
 }
 
-/** What some commands need of a site, besides rights and SSH access. Their plans refuse with the same words. */
+/** What some commands need of a site, besides rights and the node account. Their plans refuse with the same words. */
 export const SITE_NEEDS = {
   secondNode: {
     commands: /^((ct|vm) migrate|replication (abort|add|enable|keep|renew|run))$/,

@@ -15,7 +15,7 @@ import type { BackupTaskLogs, LogGap } from './task-logs.ts';
 
 export interface BackupSources {
   readonly servers: readonly ConfiguredBackupServer[];
-  /** It is undefined without SSH access to the nodes. */
+  /** It is undefined without the node account. */
   readonly nodes: Pick<NodeReader, 'has' | 'systemFacts'> | undefined;
   readonly clock: Clock;
 }

@@ -12,7 +12,7 @@ import { compareUnitsWithOriginal } from '../steps/copy-units.ts';
 
 export interface RoutingWriterParts {
   readonly store: Pick<Store, 'keptRecord' | 'writeRecord'>;
-  /** The key is our name of the cluster. A cluster without SSH access has no entry. */
+  /** The key is our name of the cluster. A cluster without the node account has no entry. */
   readonly ssh: ReadonlyMap<string, SshConnection>;
   readonly clock: Clock;
 }
@@ -61,7 +61,7 @@ export function routingWriter(
 function failWithoutSsh({ cluster, node, verb }: NodeCall): never {
   return fail('unavailable', {
     what: `${verb} was not done on ${node}`,
-    why: `there is no SSH access to the nodes of ${cluster}`,
+    why: `the bot has no node account in ${cluster}`,
     next: 'an admin adds shell: to that cluster in the config',
     sent: 'no',
   });

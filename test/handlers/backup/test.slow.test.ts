@@ -33,7 +33,7 @@ describe('backup test', () => {
   test('backup test restores and starts a temporary copy, removes it, and does not touch the original', async () => {
     const before = await asks();
     const card = await world.oscar.reads('Backup test PASSED: CT 110 metabase');
-    expect(card).toContain('Its services were not checked: the bot has no SSH access to ovh3');
+    expect(card).toContain('Its services were not checked: the bot has no node account on ovh3');
     expect(world.simulator.effects.all.map(({ kind, id }) => `${kind} ${id}`)).toEqual([
       'restore 100',
       // Proxmox VE 9.3 gives a copy its own identity only with `unique`, after which its network cards are set.

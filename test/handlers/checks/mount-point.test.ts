@@ -57,7 +57,7 @@ test.each<Row>([
 );
 
 test('the check mount-point says that it cannot look without SSH', () =>
-  expectFindings(mountPointCheck, addDisk(), [risk('mount-point-unknown', 103, 'no SSH access to ovh1')]));
+  expectFindings(mountPointCheck, addDisk(), [risk('mount-point-unknown', 103, 'no node account on ovh1')]));
 
 const emptyOnlyAt = (...place: unknown[]) =>
   ssh({

@@ -181,7 +181,7 @@ describe('ct create with people, Docker and a script', () => {
     expect((await create({ docker: 'yes' }, { nodes, defaults: at })).target.node).toBe('ovh3');
     const { kind, why, next } = await refused({ docker: 'yes', setup: 'base', node: 'ovh2' }, { nodes, defaults: at });
     expect(kind).toBe('unavailable');
-    expect(why).toBe('setup:, docker: need SSH access to ovh2, which the bot does not have');
+    expect(why).toBe('setup:, docker: need the node account, and the bot has none on ovh2');
     expect(next).toContain('bascule init --ssh');
   });
 

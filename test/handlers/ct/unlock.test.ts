@@ -35,7 +35,7 @@ describe('ct unlock', () => {
 
   test('without access to the node it says what to type there', async () => {
     const { why, next } = await refusal(locked('create'), { ...killed(110), nodes: fakeNodes([]) });
-    expect(why).toContain('the bot has no SSH access to ovh1');
+    expect(why).toContain('the bot has no node account on ovh1');
     expect(next).toContain('pct unlock 110');
   });
 

@@ -64,7 +64,7 @@ describe('file show', () => {
     expect(first.code, 'its mode is unknown').toBeUndefined();
     const card = await show({ from: VOLID, reveal: 'first-lines' }, { nodes: fakeNodes([]) });
     expect(card.code).toEqual(['timeout 60;']);
-    expect(text(card)).toContain('Not compared with the current one: ovh1 has no SSH access');
+    expect(text(card)).toContain('Not compared with the current one: ovh1 has no node account');
   });
 
   test('of another container, which had the number when the backup was made, is nobody’s business', async () => {

@@ -128,8 +128,8 @@ describe('file versions', () => {
       ['autodaily261114020001', 'not checked'],
       ['older 1?', '12 B'],
     ]);
-    expect(text(card)).toContain('ovh1: the bot has no SSH access to it, so it cannot look into snapshots');
-    expect(text(card)).toContain('ovh3 (replica): the bot has no SSH access');
+    expect(text(card)).toContain('ovh1: the bot has no node account there, so it cannot look into snapshots');
+    expect(text(card)).toContain('ovh3 (replica): the bot has no node account');
   });
 
   test('names every source that failed beside what the others told', async () => {

@@ -16,7 +16,7 @@ test('a node that does not allow the verb is told how to allow it', async () => 
 
 test('unlock has the node remove the lock, which needs SSH access', async () => {
   expect((await plan(locked('backup'))).steps).toMatchObject([{ call: { verb: 'guest.unlock' } }]);
-  expect((await refusal(locked('backup'), {})).why).toContain('SSH access');
+  expect((await refusal(locked('backup'), {})).why).toContain('node account');
 });
 
 test('unlock is refused while a task is running', async () => {

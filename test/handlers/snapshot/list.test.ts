@@ -22,7 +22,7 @@ describe('snapshot list', () => {
       ['before-upgrade', '5 h', 'bascule', 'v2'],
       ['autodaily261114020001', '1 d 12 h', 'auto daily', ''],
     ]);
-    expect(card.footer).toContain('With SSH access to the node');
+    expect(card.footer).toContain('With the node account');
   });
 
   test('half made ones stand out, memory is said, and a mark inside a longer word is none', async () => {

@@ -135,13 +135,7 @@ describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
     expect(world.guest(120)!.snapshots[0]).toMatchObject({ description: `before v2\nbascule:${made.id} by oscar\n` });
 
     await world.vera.says('snapshot list staging');
-    await world.vera.reads(
-      '1 snapshot: CT 120 staging',
-      'before',
-      'bascule',
-      'before v2',
-      'With SSH access to the node',
-    );
+    await world.vera.reads('1 snapshot: CT 120 staging', 'before', 'bascule', 'before v2', 'With the node account');
 
     world.guest(120)!.config['memory'] = 4096;
     await world.vera.says('snapshot rollback 120 before');

@@ -90,7 +90,7 @@ test('ssh who without node access, or stopped, tells what the book says and what
   const there = accessGranted();
   there.nodes = [];
   expect((await who(there)).text).toMatch(
-    /1 account may log in, as far as the bot knows[\s\S]*could not be checked: ovh1 has no SSH access[\s\S]*alice-hub: Alice/,
+    /1 account may log in, as far as the bot knows[\s\S]*could not be checked: ovh1 has no node account[\s\S]*alice-hub: Alice/,
   );
   const world = fourNodes();
   world.guests[0] = { ...world.guests[0]!, status: 'stopped' };

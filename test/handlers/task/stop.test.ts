@@ -11,8 +11,8 @@ const ownToken = inContext(({ reader }) => ({ reader: { ...reader, tokenId: task
 test.each<Row>([
   ['warns of a task of an unknown type', { risks: [{ code: 'half-written', says: /does not know/ }] }, allowed],
   ['has the node end the task of somebody else', { steps: [{ call: { verb: 'task.stop' } }] }, allowed],
-  ['needs SSH access for that', { why: /SSH access/ }],
-  ['ends a task of the bot without SSH access', { steps: [{ call: { method: 'DELETE' } }] }, ownToken],
+  ['needs the node account for that', { why: /node account/ }],
+  ['ends a task of the bot without the node account', { steps: [{ call: { method: 'DELETE' } }] }, ownToken],
 ])('task stop %s', (_name, ...row) =>
   expectPlan('task stop', ...row, typed({ id: task.upid }), world({ tasks: [task] })),
 );

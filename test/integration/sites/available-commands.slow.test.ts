@@ -54,7 +54,7 @@ async function offByDoctor(): Promise<ReadonlyMap<string, string | undefined>> {
 }
 
 const BLAMES_THE_SETUP =
-  /NOT POSSIBLE|pveum|bascule (init|setup)|bot has no SSH access|only one node|no Ceph|config (names|has) no/;
+  /NOT POSSIBLE|pveum|bascule (init|setup)|bot has no node account|only one node|no Ceph|config (names|has) no/;
 
 interface Site {
   readonly options: WorldOptions;

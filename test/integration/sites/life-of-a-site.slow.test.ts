@@ -130,7 +130,7 @@ test('a host grows into a cluster, is upgraded, dies and is replaced, and its ad
 
   Object.assign(proxmox, { cluster: 'home' });
   await joins('pve2');
-  const grown = await isToldToRunInit('no address for pve2', 'no account on pve2');
+  const grown = await isToldToRunInit('no address for pve2', 'no node account on pve2');
   await grown.pastesRights();
   await grown.setsUp('pve2');
   await grown.restartsBot();
@@ -161,7 +161,7 @@ test('a host grows into a cluster, is upgraded, dies and is replaced, and its ad
   await oscar.clicks('Approve');
   await world.becomes('done', 'replication remove');
   await joins('pve3');
-  const replaced = await isToldToRunInit('no address for pve3', 'no account on pve3');
+  const replaced = await isToldToRunInit('no address for pve3', 'no node account on pve3');
   await replaced.setsUp('pve3');
   await replaced.answers('No longer in cluster off: pve1', 'y');
   await replaced.restartsBot();

@@ -235,7 +235,7 @@ describe('a typed command that the set-up cannot do', () => {
     await open({});
     expectWayToAllow(await typed('ct unlock 120'), 'bascule init --ssh');
     const drain = await typed('node drain ovh2 down:yes');
-    expect(drain).toContain('maintenance mode of HA, and the bot has no SSH access to ovh2');
+    expect(drain).toContain('maintenance mode of HA, and the bot has no node account on ovh2');
     expect(drain).toMatch(/node-maintenance enable ovh2.*bascule init --ssh/);
   });
 

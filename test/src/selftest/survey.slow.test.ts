@@ -29,7 +29,7 @@ test('on one node without ZFS, SSH or a storage for backups, it creates and remo
   expect(verdict).toBe('passed');
   expect(report).toContain('1 step held, 8 skipped');
   expect(report).toMatch(/remove container: ct stop +held.*\nremove container: ct destroy +held/);
-  for (const why of ['no SSH access', 'has no snapshots', 'only one node', 'no storage for backups'])
+  for (const why of ['no node account', 'has no snapshots', 'only one node', 'no storage for backups'])
     expect(report).toContain(why);
   expect(await clusterOf(world)).toEqual(before);
 });

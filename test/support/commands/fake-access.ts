@@ -199,7 +199,7 @@ function nodesOf(there: FakeAccess): NodeReader {
 const noAccess = (node: string): never =>
   fail('unavailable', {
     what: `${node} was not asked`,
-    why: `${node} has no SSH access`,
+    why: `${node} has no node account`,
     next: 'set it up',
     sent: 'no',
   });

@@ -69,7 +69,7 @@ test('without SSH she can still ask for a container, and a viewer learns which r
   await vera.says('help');
   expect(await vera.reads('ct create NAME')).not.toContain('github:');
   await vera.says('ct create sandbox');
-  await alice.seesRequest('comes without SSH access. The bot has no SSH access to the nodes');
+  await alice.seesRequest('comes without SSH access. The bot has no node account');
   await nina.says('ct create other');
   await nina.reads('you need the role requester, which an admin (alice) can give you');
   await vera.says('ct stop 120');

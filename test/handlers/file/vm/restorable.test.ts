@@ -53,7 +53,7 @@ test.each<Row<VmScenario>>([
   ],
   ['trusts the mount that the VM itself names', shadow, takes('scsi0', '/shadow')],
   ['needs a name in UTF-8', { typed: { path: 'base64:L/8=' } }, refused('bad-input', 'UTF-8')],
-  ['needs SSH', { noSsh: ['ovh1'] }, refused('unavailable', 'no SSH')],
+  ['needs the node account', { noSsh: ['ovh1'] }, refused('unavailable', 'node account')],
   ['needs the permission of root', { nodes: { hello: helloWithoutVms } }, refused('conflict', 'does not allow')],
   [
     'needs the agent before it opens the backup',

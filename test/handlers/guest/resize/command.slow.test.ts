@@ -54,7 +54,7 @@ describe('ct resize', () => {
     expect(await why({ cores: '17' })).toBe('ovh1 has 16 cores, not 17');
     expect(await why({ memory: '128G' })).toContain('ovh1 has 64 GiB memory in all');
     expect(await why({ memory: '4096', cores: '2' })).toBe('The guest has these sizes already');
-    expect(await why({ disk: '4' })).toContain('the bot needs SSH access to ovh1');
+    expect(await why({ disk: '4' })).toContain('the bot needs the node account on ovh1');
     expect(await why({ disk: '+500G' })).toBe('500 GiB more do not fit: 412 GiB free on local-zfs of ovh1');
     world.storages['ovh3'] = world.storages['ovh3']!.map((one) => ({ ...one, free: 5 * GIB }));
     expect(await why({ disk: '+10G' })).toContain('5 GiB free on local-zfs of ovh3, where it is replicated to');

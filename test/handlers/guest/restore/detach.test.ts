@@ -14,7 +14,7 @@ test.each<[string, 'lxc' | 'qemu', object, ...Given[]]>([
   ['its node allows it', 'lxc', STEP, ssh({ dryRun: async () => null })],
   ['its node only misses the copy', 'lxc', STEP, ssh({ dryRun: async () => failure('not-found') })],
   ['its node refuses', 'lxc', { why: 'ovh1: timeout' }, ssh({ dryRun: async () => failure('refused') })],
-  ['there is no SSH', 'lxc', { why: 'the bot has no SSH access to ovh1' }],
+  ['there is no node account', 'lxc', { why: 'the bot has no node account on ovh1' }],
   ['it is a VM', 'qemu', { why: 'only root can take it from a VM' }, ssh({ dryRun: async () => null })],
 ])('whether a copy loses its hook script if %s', async (_, type, expected, ...given) => {
   expect(await plan(type, ...given)).toMatchObject(expected);

@@ -33,7 +33,7 @@ test.each<Row>([
   ['a pattern below a folder with files', refused(/\/srv\/data is not empty/), excludes('/srv/data/*.log'), withFiles],
   ['a name that matches at any depth', refused(/any folder/), excludes('node_modules'), withFiles],
   ['a pattern at the top', refused(/any folder/), excludes('/*.img'), withFiles],
-  ['a folder without SSH', refused(/without SSH/), excludes('/srv/empty')],
+  ['a folder without the node account', refused(/no node account/), excludes('/srv/empty')],
   ['a folder that the node cannot look at', refused(/not checked: timeout/), excludes('/srv/empty'), ssh({ stat: async () => failure() })],
   ['a node whose settings cannot be read', refused(/could not be read/), world({ broken: { excludedPaths: 'timeout' } })],
 ])('an overwrite beside %s', (_, expected, ...given) =>

@@ -58,7 +58,7 @@ test.each<[string, RegExp, ...Given[]]>([
   ['passes a pattern that matches nothing', /^$/, files({ '/.pxarexclude': '/photos', '/srv/photos/a.jpg': '' })],
   ['passes one that matches an empty folder', /^$/, files({ '/.pxarexclude': '/photos', '/photos/': '' })],
   ['passes what lies outside the file’s folder', /^$/, files({ '/srv/.pxarexclude': '*', '/srv2/a': '' })],
-  ['doubts without SSH', /^what .* without SSH/],
+  ['doubts without the node account', /^what .* no node account/],
   ['doubts if the node cannot look', /^what .* failed: timeout/, ssh({ folderContents: async () => failure() })],
 ])('the search for .pxarexclude %s', async (_, expected, ...given) => {
   expect(await search(...given)).toMatch(expected);

@@ -26,7 +26,7 @@ test('the sites of the proxy have one line, which says when they cannot be asked
     proxy: { vmid: 101, template: join(import.meta.dirname, '../../../../adapters/simulator/demo-site.conf') },
   };
   const line = async (more = {}) => (await linesOf(siteChecks, { house, ...more })).join('\n');
-  expect(await line()).toMatch(/^WARN .* not monitored: there is no SSH access to ovh1 → bascule init --ssh$/);
+  expect(await line()).toMatch(/^WARN .* not monitored: the bot has no node account on ovh1 → bascule init --ssh$/);
   const shell = sshOf(simulator);
   expect(await line({ shell })).toBe('ok    off: sites of the proxy: 3 of 3 sites asked, none is down');
   demoTroubles.find(({ id }) => id === 'site-hangs')!.begin(simulator);

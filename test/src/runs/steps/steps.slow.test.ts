@@ -217,7 +217,7 @@ describe('a run over API, node and books', () => {
 
   test('without SSH access fails at its first node step, and says what is missing', async () => {
     await approved([makeAccount]);
-    expect((await finish(runner({ ssh: false }))).note).toContain('no SSH access to the nodes of off');
+    expect((await finish(runner({ ssh: false }))).note).toContain('no node account in off');
   });
 });
 

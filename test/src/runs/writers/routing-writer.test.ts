@@ -169,7 +169,7 @@ describe('a run’s hands', () => {
     expect(failure).toMatchObject({
       kind: 'unavailable',
       sent: 'no',
-      why: 'there is no SSH access to the nodes of off',
+      why: 'the bot has no node account in off',
     });
   });
 });

@@ -22,5 +22,5 @@ test('real answers are read, and services that are masked or missing are no faul
   expect(cluster.lives(9)).toEqual([]);
   expect(cluster.report.table?.rows[0]).toEqual(['a', 'OK', 'unknown']);
   expect(cluster.report.unknown).toEqual([]);
-  expect(cluster.report.lines).toContainEqual(expect.stringContaining('That takes SSH access'));
+  expect(cluster.report.lines).toContainEqual(expect.stringContaining('That needs the node account'));
 });

@@ -67,7 +67,7 @@ test('where a node refuses or has no SSH the API is asked, and the report says w
   cluster.answers = { [UNITS]: 403, [CLOCK]: 403, [SERVICES]: [{ name: 'pvescheduler', state: 'failed' }] };
   expect(cluster.lives(9)).toEqual(one('pvescheduler on a\nNo backup job'));
   expect(cluster.report.unknown).toEqual([
-    'Clock, network and most services of b: no SSH access',
+    'Clock, network and most services of b: no node account',
     'Clock and services of a: status 403',
   ]);
 });

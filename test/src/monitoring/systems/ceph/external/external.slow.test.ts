@@ -90,7 +90,7 @@ test.each([
 });
 
 test('without SSH access it is unknown, and a storage without monitors of its own is not asked about', () => {
-  expect(new StorageDriver('External Ceph', config('rented')).report?.unknown?.[0]).toContain('needs SSH access');
+  expect(new StorageDriver('External Ceph', config('rented')).report?.unknown?.[0]).toContain('needs the node account');
   const own = new StorageDriver('External Ceph', config());
   expect([own.report, asked(own)]).toEqual([undefined, []]);
 });
