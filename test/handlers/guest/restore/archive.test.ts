@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
+import { assertBackupIsOfGuest } from '../../../../handlers/guest/restore/archive.ts';
 import { backup, GIB } from '../../../support/commands/fake-cluster-reader.ts';
+import { orRefusal } from '../../../support/commands/outcomes.ts';
 import { backedUp, NEWEST, refusal } from './sample-backups.ts';
 
 test('ct restore refuses a backup that is gone, of a VM, of another container, encrypted, or too large', async () => {
@@ -29,4 +31,18 @@ test('ct restore refuses a backup that is gone, of a VM, of another container, e
   expect((await refusal({}, large)).why).toContain(
     'The restore needs at least 400 GiB, and local-zfs of ovh1 has 412 GiB free',
   );
+});
+
+const LAST = 'last-backup bascule:r-1';
+
+test.each([
+  ['is not restored for a successor with the same name', LAST, 'b', /last backup of a destroyed guest/],
+  ['is the guest’s own if that has its MAC address', LAST, 'a', /^taken$/],
+  ['brings its guest back under a free number', LAST, undefined, /^taken$/],
+  ['is stricter in that than another backup', 'nightly', 'b', /^taken$/],
+])('the last backup before a destroy %s', async (_, notes, macNow, expected) => {
+  const guest = { vmid: 103, type: 'lxc', name: 'wiki', mac: macNow } as never;
+  const archived = { name: 'wiki', mac: 'a', setup: {} } as never;
+  const check = () => assertBackupIsOfGuest(guest, macNow ? guest : undefined, archived, backup(103, 1, { notes }));
+  expect((await orRefusal(check, ({ why }) => why)) ?? 'taken').toMatch(expected);
 });

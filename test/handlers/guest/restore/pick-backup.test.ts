@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest';
+import { findSkippedTwinBackup, pickBackup } from '../../../../handlers/guest/restore/pick-backup.ts';
+import type { Backup } from '../../../../src/core/cluster/cluster.ts';
 import type { Plan } from '../../../../src/core/plans/plan.ts';
 import { planOf } from '../../../support/commands/call-command.ts';
 import { backup } from '../../../support/commands/fake-cluster-reader.ts';
+import { orRefusal } from '../../../support/commands/outcomes.ts';
+import { contextOf, world as inWorld, scenarioWith } from '../../../support/commands/scenario.ts';
 import { backedUp, NEWEST, refusal, restoring, sent } from './sample-backups.ts';
 
 const OLDER = 'backups:backup/vzdump-lxc-103-35-hours-ago.tar.zst';
@@ -103,4 +107,37 @@ test('over an existing guest, its own backup is taken, and a twin’s is named w
   expect(sent(await restoring({}, world))['ostemplate']).toBe(OLDER);
   world.backups = world.backups.filter(({ volid }) => volid === NEWEST);
   expect((await refusal({}, world)).next).toContain(`from:${NEWEST}`);
+});
+
+const OF_TWIN = { owner: 'another-cluster', twin: { maker: 'there', data: 'current' } } as const;
+const STALE = { twin: { maker: 'here', data: 'stale' } } as const;
+const OF_STRANGER = { owner: 'another-cluster', notes: 'shop' } as const;
+
+/** The backups are one, two and more hours old. */
+const withBackups = (vmid: number, marks: readonly Partial<Backup>[]) =>
+  contextOf(scenarioWith(inWorld({ backups: marks.map((more, n) => backup(vmid, n + 1, more)), twins: [] })));
+
+// biome-ignore format: this is a table
+test.each<[string, number, Partial<Backup>[], number | RegExp]>([
+  ['under a free number takes the twin’s newer backup', 130, [OF_TWIN, {}], 1],
+  ['under a free number passes over that of the stale copy', 130, [STALE, OF_TWIN], 2],
+  ['under a free number passes over a stranger’s', 130, [OF_STRANGER, {}, OF_TWIN], 2],
+  ['under a free number takes only backups of the guest that was named', 130, [{}, { ...OF_STRANGER, notes: 'wiki' }], 2],
+  ['under a free number does not take a stale one unasked', 130, [STALE], /All backups here are of a stale copy/],
+  ['of a stale copy that exists takes its own', 103, [STALE, {}], 1],
+])('a restore %s', async (_, vmid, marks, expected) => {
+  const pick = () => pickBackup({ vmid, type: 'lxc', name: 'wiki' } as never, 'ovh1', undefined, withBackups(vmid, marks) as never);
+  expect(await orRefusal(pick, ({ why }) => why)).toEqual(
+    typeof expected === 'number' ? expect.objectContaining({ at: backup(vmid, expected).at }) : expect.stringMatching(expected),
+  );
+});
+
+test.each([
+  ['is named as skipped', 2, undefined, true],
+  ['is not named if it is older', 0, undefined, false],
+  ['is not named if it is after the time that was asked for', 2, '2h ago', false],
+  ['is not named if a backup was chosen by its name', 2, OLDER, false],
+])('a twin’s backup %s', async (_, pickedAge, from, isNamed) => {
+  const skipped = await findSkippedTwinBackup(backup(103, pickedAge), 'ovh1', from, withBackups(103, [OF_TWIN]));
+  expect(skipped !== undefined).toBe(isNamed);
 });

@@ -52,8 +52,12 @@ test.each<[string, string, { at?: number; notes?: string; volid?: string }, Chan
   ['the twin’s does not', 'prod', { notes: 'spare wiki' }, {}, [], 'another-cluster'],
   ['one that either may have made stays in doubt', 'prod', {}, {}, [], 'unknown'],
   ['the one from which the spare’s copy came is left to its notes', 'spare', { at: 50 }, {}, [], 'unknown'],
-  ['so is any under a number that is free', 'prod', { notes: 'spare wiki' }, { guest: { ...ON_HOST, goneAt: 990 } }, [], 'unknown'],
+  ['but not one that the host has made while it was stale', 'spare', { notes: 'prod wiki' }, {}, [], 'another-cluster'],
+  ['nor one that it has made after the copy came', 'spare', { at: 450, notes: 'prod wiki' }, {}, [], 'another-cluster'],
+  ['any is left to its notes under a number that is free', 'prod', { notes: 'spare wiki' }, { guest: { ...ON_HOST, goneAt: 990 } }, [], 'unknown'],
   ['and one that a third cluster’s namesake may have made', 'prod', { at: 50 }, {}, [namesake], 'unknown'],
+  ['or whose notes name no twin, beside any such guest', 'prod', { at: 50, notes: 'nightly' }, {}, [{ ...namesake, name: 'shop' }], 'unknown'],
+  ['which a VM of that name has not', 'prod', { at: 50 }, {}, [{ ...namesake, type: 'qemu' }], undefined],
   ['which a guest of another name has not', 'prod', { at: 50 }, {}, [{ ...namesake, name: 'shop' }], undefined],
   ['a VM’s backup is not the container’s', 'prod', { at: 50, volid: 'pbs:backup/vm/101/x' }, {}, [], 'unknown'],
 ])('among twins, %s', (_, cluster, backup, prod, foreign, owner) => {
