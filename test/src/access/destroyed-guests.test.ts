@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { findDestroyedGuests } from '../../../src/access/destroyed-guests.ts';
 import type { Backup } from '../../../src/core/cluster/cluster.ts';
 import { backup, fakeView, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { orRefusal } from '../../support/commands/outcomes.ts';
 
 /** Twelve guests are gone. The newest backup is that of 130, which was called crm130. */
 async function search(wanted: string, more: Partial<Backup>) {
@@ -22,4 +23,20 @@ test.each<[string, string, Partial<Backup>, number[], number]>([
   ['the backups of another cluster are not searched', 'crm132', { owner: 'another-cluster' }, [], 0],
 ])('%s', async (_, wanted, more, vmids, opened) => {
   expect(await search(wanted, more)).toEqual([vmids, opened]);
+});
+
+const [NO_KEY, ENCRYPTED] = ['missing key - manifest was created with key 64:d3', { isEncrypted: true } as const];
+
+// biome-ignore format: this is a table
+test.each<[string, string | undefined, Backup, string, RegExp]>([
+  ['is said of a guest whose backup lacks its key', '130', backup(130, 1), NO_KEY, /encrypted backups, but not their key/],
+  ['is said of any number, which gives no hidden guest away', '199', backup(130, 1, ENCRYPTED), NO_KEY, /but not their key/],
+  ['is not said of a backup that fails otherwise', '130', backup(130, 1, ENCRYPTED), 'timeout', /^$/],
+  ['is not looked for in backups that are not encrypted', '199', backup(130, 1), NO_KEY, /^$/],
+  ['is not looked for in those of guests that exist', '199', backup(103, 1, ENCRYPTED), NO_KEY, /^$/],
+  ['does not fail a list of all', undefined, backup(130, 1, ENCRYPTED), NO_KEY, /^$/],
+])('that a key is missing %s', async (_, wanted, only, backupGuest, expected) => {
+  const view = fakeView({ ...fourNodes(), backups: [only], broken: { backupGuest } });
+  const find = async () => (await findDestroyedGuests(view, ['ovh1'], wanted, undefined)).join();
+  expect(await orRefusal(find, ({ why }) => why)).toMatch(expected);
 });

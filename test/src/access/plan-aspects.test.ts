@@ -88,3 +88,15 @@ test('whoever approves a plan must be allowed to approve each of its further act
   const [, ...others] = decisionAspects('approve', sample({}, { also: ALSO }), OWN);
   expect(others.filter(({ permitted }) => !permitted).map(({ resource }) => resource)).toMatchObject(ALSO);
 });
+
+test.each([
+  ['approve', ['ct.recover', 'ct.restore']],
+  ['deny', []],
+])('to %s a recovery on a spare, one must be allowed to for %j in the lost cluster too', (verb, asked) => {
+  const probe = { kind: 'guest-restored', lostIn: { cluster: 'prod', nodes: ['virt1'] } };
+  const request = sample({ action: 'ct.recover' }, { steps: [{ ...PLAN.steps[0], probe } as never] });
+  const resources = decisionAspects(verb, request, OWN).map(({ resource }) => resource);
+  expect(resources.flatMap((one) => (one.type === 'Request' && one.cluster === 'prod' ? one.action : []))).toEqual(
+    asked,
+  );
+});

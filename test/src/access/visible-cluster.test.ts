@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { visibleClusterOf } from '../../../src/access/visible-cluster.ts';
 import type { ClusterReader } from '../../../src/core/cluster/cluster.ts';
 import { Failed } from '../../../src/core/failure.ts';
+import { backup, fakeView, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 
 describe('a node that somebody may not see', () => {
   const asked: string[] = [];
@@ -105,5 +106,28 @@ describe('a guest that somebody may not see', () => {
   ])('does not show %s', async (_, read) => {
     expect(await read(103)).toBe('read');
     await expect(read(110)).rejects.toMatchObject({ failure: { kind: 'not-found' } });
+  });
+});
+
+describe('guests that only backups have', () => {
+  const world = { ...fourNodes(), backups: [backup(130, 1), backup(131, 1)], twins: [{ cluster: 'spare' } as never] };
+  const viewOf = (guests = world.guests) =>
+    visibleClusterOf(
+      fakeView({ ...world, guests }) as unknown as ClusterReader,
+      () => true,
+      () => true,
+      ({ vmid }) => vmid !== 131,
+    );
+
+  test('are listed only in an empty cluster, and without the hidden ones', async () => {
+    expect((await viewOf([]).guestsLeftInBackups()).guests).toMatchObject([{ vmid: 130 }]);
+    expect((await viewOf().guestsLeftInBackups()).guests).toEqual([]);
+  });
+
+  test('are the only ones whose twins a person is told of', async () => {
+    const view = viewOf();
+    for (const wanted of ['130', '131']) await view.findDestroyedGuest(wanted, undefined, undefined);
+    const twins = await Promise.all([130, 131, 103].map((vmid) => view.twinsOf?.({ vmid } as never)));
+    expect(twins).toEqual([world.twins, [], []]);
   });
 });

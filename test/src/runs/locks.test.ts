@@ -110,3 +110,17 @@ test.each(['backup-retention', 'backup-schedule'])('%s holds all backup jobs', a
   await new RunLocks(store, goldenRequest(command)).takeToBegin();
   expect(heldBy(command)).toContain('backup-jobs/off');
 });
+
+test.each([
+  ['once the last backup of a destroy is made', 'last-backup-kept', 1, [A]],
+  ['not before that backup', 'last-backup-kept', 0, ['backup/off/ovh1', A]],
+  ['not at another gate', 'guest-running', 1, ['backup/off/ovh1', A]],
+])('other backups of the node may begin %s', async (_, kind, n, held) => {
+  const locks = [A, 'backup/off/ovh1'];
+  const request = requestOf([startStep(CT), { ...startStep(CT), gate: { probes: [{ kind } as never], seconds: 0 } }], {
+    locks,
+  });
+  const { store, heldBy } = storeWith(request, locks);
+  await new RunLocks(store, request).releaseAfterLastBackup(n);
+  expect(heldBy(request.id)).toEqual(held);
+});

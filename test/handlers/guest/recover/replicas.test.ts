@@ -3,6 +3,7 @@ import { readReplicaOn } from '../../../../handlers/guest/recover/replicas.ts';
 import { planContext, planOf, refusalOf } from '../../../support/commands/call-command.ts';
 import { withNodesOff } from '../../../support/commands/fake-cluster-reader.ts';
 import { nodesAllowing, zfsOf, zfsSnapshot } from '../../../support/commands/fake-nodes.ts';
+import { orRefusal, silent } from '../../../support/commands/outcomes.ts';
 import { api } from '../../ha/managed-guests.ts';
 import { nodesWithReplicas, withOvh3Off } from './replicated-guests.ts';
 
@@ -87,3 +88,13 @@ test.each([
     expect(risks.filter(({ code }) => code === 'may-not-start').map(({ says }) => says)).toEqual(doubts);
   },
 );
+
+test.each([
+  ['keeps a guest on ZFS from that node', 'local-zfs:vm-200-disk-0', 'unavailable'],
+  ['does not matter to a guest on shared storage', 'backups:200/vm-200-disk-0.raw', 'read'],
+])('a node that cannot list its ZFS snapshots %s', async (_, scsi0, expected) => {
+  const lostGuest = async () => ({ quorate: true, member: false, config: { scsi0 } });
+  const context = planContext(api(), { nodes: { ...nodesAllowing('guest.adopt'), lostGuest, zfsSnapshots: silent } });
+  const read = () => readReplicaOn('ovh1', { vmid: 200 } as never, context).then(() => 'read');
+  expect(await orRefusal(read, ({ failure }) => failure.kind)).toBe(expected);
+});

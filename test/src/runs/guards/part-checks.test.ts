@@ -76,6 +76,8 @@ test.each<[string, RequestRecord, StoredStep[], number, number, number[][]]>([
 });
 
 const dependent = twoGuests();
+const restored = { kind: 'guest-restored', ...CT, lostIn: { cluster: 'prod', nodes: ['virt1'] } } as const;
+const onSpare = requestOf([{ ...startStep(CT), probe: restored as never }, startStep(VM)]);
 const causing = requestOf([startStep(VM), { ...alone(startStep(CT)), causes: [] }]);
 
 // A look takes five seconds.
@@ -89,6 +91,8 @@ test.each<[string, RequestRecord, number, Partial<Failure>, string, number]>([
   ['a check objects to one of many guests', starts(3), 1, { kind: 'conflict' }, 'refused', 1],
   ['a policy forbids it for one of many', starts(3), 1, { kind: 'forbidden' }, 'stop', 1],
   ['a check objects to a step that moves others', causing, 1, { kind: 'conflict' }, 'stop', 3],
+  ['a check objects to one guest of a recovery on a spare', onSpare, 1, { kind: 'conflict' }, 'refused', 3],
+  ['the spare has no quorum', onSpare, 1, { kind: 'no-quorum' }, 'stop', 12],
   ['a check objects to a guest of a drain', drain, 1, { kind: 'conflict' }, 'stop', 3],
   ['a check objects to a guest on its way home', update, 6, { kind: 'conflict' }, 'refused', 3],
 ])('what happens when %s', async (_, request, n, refusal, kind, looks) => {

@@ -79,7 +79,12 @@ async function run(scenario: Scenario) {
     stepEnded() {},
     whyNodeMayBeOn: async () => scenario.nodeMayBeOn,
   };
-  const connection = { writer, guestLookup: { findOutdatedInList: async () => [], find: async () => undefined } };
+  const reader = () => ({ nodes: async () => [] });
+  const connection = {
+    writer,
+    reader,
+    guestLookup: { findOutdatedInList: async () => [], find: async () => undefined },
+  };
   const parts = { store, side, clock: new JumpingClock(), clusters: new Map([['off', connection]]), ssh: new Map() };
   await new PlanRun(parts as never, request as RequestRecord, new AbortController().signal, scenario.cutOff).finish();
   return { ...request, sent: sent.join(' '), audit };
@@ -130,6 +135,10 @@ test.each<[string, Scenario, string, string, RegExp, RegExp[]]>([
   ['it is cancelled during its last step', { cancelsAfter: 3 }, 'a b c -c -b -a', 'failed', /on request/, []],
   ['that step cannot be undone', { steps: [step('a', { undo: [] })], cancelsAfter: 1 }, 'a', 'done', /^$/, []],
   ['it was cancelled while the bot was away', { rows: [{ state: 'intent' }], cancelsAfter: 0, probes: { 'guest-running': sees('done') } }, '-a', 'failed', /on request/, []],
+  ['a step that completes the one before follows a cancel', { steps: [step('a'), step('b', { secures: true, undo: [] }), step('c')], cancelsAfter: 1 }, 'a b -a', 'failed', /on request/, [/^b was done/]],
+  ['unless it could be undone itself', { steps: [step('a'), step('b', { secures: true })], cancelsAfter: 1 }, 'a -a', 'failed', /on request/, []],
+  ['or goes with the undo of that one', { steps: [step('a'), step('b', { secures: true, undo: [], goesWith: 'a' })], cancelsAfter: 1 }, 'a -a', 'failed', /on request/, []],
+  ['any other step without an undo does not follow it', { steps: [step('a'), step('b', { undo: [] })], cancelsAfter: 1 }, 'a -a', 'failed', /on request/, []],
   ['a lost call is sent again', { steps: [again], loses: 'a' }, 'a a', 'done', /^$/, []],
   ['but not after a cancel', { steps: [again], loses: 'a', cancelsAfter: 1 }, 'a', 'in-doubt', /"a"/, [/was cancelled/]],
   ['a step is in doubt', { steps: backupThenTwo, rows: [{ result: 'x' }], loses: 'b' }, 'b', 'in-doubt', /"b"/, [/^b: no answer/, /^look$/, /backup x stays/, /^Not begun: c$/]],
