@@ -72,3 +72,6 @@ test.each<Row>([
 ])('keys that came back with an old disk: %s', (_name, scenario, expected) =>
   expectSshPlan('ssh revoke', scenario, expected, { revoked: [{}], users: [account()] }),
 );
+
+test('an account that stays open for another forgotten grant is named as not removed', () =>
+  expectSshPlan('ssh revoke', shared, { steps: [keysStep], intent: { left: [has('which has other keys')] } }));
