@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
 import type { BackupJob } from '../../../src/core/backups/backups.ts';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
 import { backupJob } from '../../support/commands/fake-cluster-reader.ts';
+import { answering, around, hidden, world as inWorld } from '../../support/commands/scenario.ts';
+import { keeping, setAside } from '../../support/commands/set-aside.ts';
 import { changeGuest } from '../checks/danger.ts';
 import { actionsOf, cluster, said } from './job-plans.ts';
 
@@ -54,4 +57,24 @@ test.each([
   ['no job at all', [{ ...forAll, exclude: [110] }], /backup jobs/],
 ])('a guest cannot leave %s, and is told what to do', async (_name, jobs, next) => {
   expect((await refusalOf('backup exclude', { vmid: '110' }, withJobs(...jobs))).next).toMatch(next);
+});
+
+const NOT_FOUND = { refused: 'not-found', why: 'no such guest' };
+const leaves = (...jobs: string[]) => ({
+  intent: { jobs, exception: null, isDestroyed: true },
+  result: { title: /^Destroyed guest 130 is out/ },
+});
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['leaves the jobs that list it, and not one for all guests', leaves('nightly', 'extra')],
+  ['leaves only the named job', leaves('extra'), typed({ job: 'extra' })],
+  ['is not found by somebody who does not see all guests', NOT_FOUND, hidden(117)],
+  ['is not found if no job lists it', NOT_FOUND, inWorld({ backupJobs: [nightly, forAll] })],
+  ['is not one that the token does not see', NOT_FOUND, answering({ vmidFree: async () => false })],
+  ['is not one that waits for its restore', NOT_FOUND, around({ kept: keeping([setAside({ vmid: 130, isNumberHeld: true })]) })],
+  ['is named by its number as Proxmox writes it', { refused: 'not-found' }, typed({ vmid: '13e1' })],
+])('a destroyed guest %s', (_, expected, ...given) => {
+  const backupJobs = [backupJob('nightly', [103, 130]), backupJob('extra', [110, 130]), forAll];
+  return expectPlan('backup exclude', expected, inWorld({ ...cluster(), backupJobs }), typed({ vmid: '130' }), ...given);
 });
