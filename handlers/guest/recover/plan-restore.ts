@@ -1,5 +1,5 @@
 import { isOwnBackup } from '../../../src/core/backups/backup-owner.ts';
-import { damagedBackupDangers, otherOwnerDangers } from '../../../src/core/backups/shortfalls.ts';
+import { otherOwnerDangers } from '../../../src/core/backups/shortfalls.ts';
 import { isIntactBackup } from '../../../src/core/backups/usable-backups.ts';
 import { HOUR, MINUTE, toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
@@ -9,13 +9,12 @@ import { throwRefusal, unlessFailed } from '../../../src/core/failure.ts';
 import { setAsideOf } from '../../../src/core/operations/guest/set-aside.ts';
 import type { OffNode, PlanDanger } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { describeSkippedFiles } from '../../../src/core/pve/skipped-files.ts';
 import type { SetAside } from '../../../src/core/store/set-aside.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatAge, formatDayNear } from '../../../src/core/text/format.ts';
 import { asBystander } from '../../../src/core/waiting/bystanders.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
-import { describeMissingImages } from '../restore/missing-images.ts';
+import { emptiedDriveDangers, incompleteBackupDangers } from './backup-dangers.ts';
 import { linesToRestore } from './by-hand.ts';
 import type { ChosenRestore } from './choose-restore.ts';
 import { setupOfLostGuest } from './guest-config.ts';
@@ -180,12 +179,9 @@ function dangersOf(
       says: `What was written or set after the backup is missing, also in its firewall rules.${where[lostPool ?? 'none']}`,
     },
     ...otherOwnerDangers(backup),
-    ...damagedBackupDangers(backup),
+    ...incompleteBackupDangers(backup),
   ];
-  if (backup.skipped) risks.push({ code: 'damaged-backup', says: describeSkippedFiles(backup.skipped) });
   if (lacks.length > 0)
     risks.push({ code: 'not-in-backup', says: `The guest is not started, since it will lack ${lacks.join(', ')}.` });
-  const images = describeMissingImages(drives, place.node);
-  const says = `${images}, so the CD drive is emptied. A VM that boots from its CD fails without it.`;
-  return drives.length > 0 ? [...risks, { code: 'may-not-boot', says }] : risks;
+  return [...risks, ...emptiedDriveDangers(drives, place.node)];
 }

@@ -1,4 +1,3 @@
-import { damagedBackupDangers } from '../../../../src/core/backups/shortfalls.ts';
 import { toMs } from '../../../../src/core/basics/time-units.ts';
 import type { ChangedGuest } from '../../../../src/core/changes/change.ts';
 import type { Fact } from '../../../../src/core/chat/card.ts';
@@ -7,17 +6,16 @@ import type { VisibleLastSeen } from '../../../../src/core/cluster/last-seen.ts'
 import type { PlanBody, PlanContext } from '../../../../src/core/commands/command.ts';
 import { Failed, plainFailure, throwRefusal, unlessFailed } from '../../../../src/core/failure.ts';
 import { setAsideOf } from '../../../../src/core/operations/guest/set-aside.ts';
-import type { PlanDanger } from '../../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../../src/core/pve/guest-label.ts';
-import { describeSkippedFiles } from '../../../../src/core/pve/skipped-files.ts';
 import { GUEST_NOUN } from '../../../../src/core/pve/type-words.ts';
 import { formatIsoDateTime } from '../../../../src/core/text/format.ts';
 import { nodeCall } from '../../../../src/core/verbs/call.ts';
 import { guestTarget } from '../../../cards/change-cards.ts';
 import { assertNotReserved } from '../../../operations/preconditions.ts';
-import { describeMissingImages, findMissingImages } from '../../restore/missing-images.ts';
+import { findMissingImages } from '../../restore/missing-images.ts';
 import { withOldDisksKept } from '../../restore/set-aside.ts';
 import { doubtfulTwinFacts } from '../../restore/twin-backups.ts';
+import { emptiedDriveDangers, incompleteBackupDangers } from '../backup-dangers.ts';
 import { planAroundOldDrive } from '../old-drive.ts';
 import { BACKUP_AGE, describeBackupAge, expectedRestoreSeconds } from '../plan-restore.ts';
 import { type ClaimOnNode, placeRestore } from '../restore-place.ts';
@@ -96,7 +94,9 @@ export async function planOnSpare(
       ...(firewall ? [{ label: 'Firewall', value: firewall.slice(0, -1), stands: 'in-summary' as const }] : []),
     ],
     risks: [
-      ...dangersOfRestore(atHome, prospect, drives, node),
+      { code: 'older-copy', says: `What was written or set after the backup is missing. Only ${atHome.node} has it.` },
+      ...incompleteBackupDangers(backup),
+      ...emptiedDriveDangers(drives, node),
       ...dangersOnSpare(guest, prospect, surroundings),
       ...risks,
     ],
@@ -188,20 +188,4 @@ async function readSurroundings(node: string, { everything }: Context) {
 function backupFacts({ backup, skipsNewer }: SpareProspect): readonly Fact[] {
   const skipped = skipsNewer ? [{ label: 'A newer backup is skipped', value: 'it is damaged, or may be' }] : [];
   return [...doubtfulTwinFacts(backup), ...skipped].map((fact) => ({ ...fact, stands: 'among-dangers' }));
-}
-
-function dangersOfRestore(
-  atHome: Guest,
-  { backup }: SpareProspect,
-  drives: Parameters<typeof describeMissingImages>[0],
-  node: string,
-): readonly PlanDanger[] {
-  const says = `What was written or set after the backup is missing. Only ${atHome.node} has it.`;
-  const emptied = `${describeMissingImages(drives, node)}, so the CD drive is emptied. A VM that boots from its CD fails without it.`;
-  return [
-    { code: 'older-copy', says },
-    ...damagedBackupDangers(backup),
-    ...(backup.skipped ? [{ code: 'damaged-backup' as const, says: describeSkippedFiles(backup.skipped) }] : []),
-    ...(drives.length > 0 ? [{ code: 'may-not-boot' as const, says: emptied }] : []),
-  ];
 }
