@@ -118,9 +118,7 @@ test.concurrent.for(SITES)(
       };
       // What breaks before that existed when monitoring started, and is no news.
       const started = async () => (await cards('alice')).map(({ card }) => card!.title);
-      await expect
-        .poll(started, { timeout: 20_000 })
-        .toEqual([expect.stringMatching(new RegExp(`^${MONITORING_STARTED}`))]);
+      await expect.poll(started).toEqual([expect.stringMatching(new RegExp(`^${MONITORING_STARTED}`))]);
       const unseenMoves = () =>
         [...demo.simulator.world.state.guests.values()].filter(({ vmid, node, running }) => {
           const seen = demo.bot.poller.memory('demo')?.world.guests[vmid];
