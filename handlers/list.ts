@@ -2,7 +2,7 @@ import { defineCommand, type ReadContext } from '../src/core/commands/command.ts
 import { guestFilterOptions, listGuests, listLastSeenGuests } from './guest/list-and-show.ts';
 
 /** The filters and the table are in guest/list-and-show.ts. */
-export const guestList = defineCommand({
+export const listCommand = defineCommand({
   name: 'list',
   summary: 'The containers and VMs you may see, where they are and whether they run',
   examples: ['list', 'list node:ovh1', 'list tag:prod status:stopped'],

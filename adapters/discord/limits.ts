@@ -6,7 +6,7 @@ export const CONTENT_MAX = 2000;
 export const EMBED_TITLE_MAX = 256;
 export const EMBED_DESCRIPTION_MAX = 4096;
 /** Discord allows 2,048; ours stays short so that one embed can never pass the 6,000 of all its texts together. */
-export const FOOTER_MAX = 400;
+export const EMBED_FOOTER_MAX = 400;
 export const BUTTONS_PER_ROW = 5;
 export const ROWS_MAX = 5;
 export const BUTTON_LABEL_MAX = 80;
@@ -20,7 +20,7 @@ export const MODAL_INPUT_MAX = 4000;
 /** A file may have this many bytes on a server that nobody boosts. */
 export const FILE_MAX = 10 * MIB;
 /** This limits the description of an attachment, which screen readers read aloud. */
-export const ALT_MAX = 1024;
+export const ATTACHMENT_ALT_MAX = 1024;
 export const NONCE_MAX = 25;
 export const THREAD_NAME_MAX = 100;
 

@@ -1,5 +1,5 @@
 import { type DrawPicture, pictureFileName } from '../../src/core/chat/picture.ts';
-import { ALT_MAX, EMBED_DESCRIPTION_MAX } from './limits.ts';
+import { ATTACHMENT_ALT_MAX, EMBED_DESCRIPTION_MAX } from './limits.ts';
 import type { DiscordLog } from './log.ts';
 import { escapeForDiscordWithin, unformattedText } from './markdown.ts';
 import type { DiscordMessageBody } from './render.ts';
@@ -31,7 +31,7 @@ export function withPicture(
   const [embed, ...others] = body.embeds;
   const { attachments = [], files = [] } = body;
   const name = pictureFileName(picture);
-  const description = unformattedText(picture.alt, ALT_MAX);
+  const description = unformattedText(picture.alt, ATTACHMENT_ALT_MAX);
   const image = { url: `attachment://${name}`, description };
   return {
     ...body,

@@ -19,9 +19,9 @@ import {
   CONTENT_MAX,
   CUSTOM_ID_MAX,
   EMBED_DESCRIPTION_MAX,
+  EMBED_FOOTER_MAX,
   EMBED_TITLE_MAX,
   FILE_MAX,
-  FOOTER_MAX,
   ROWS_MAX,
 } from './limits.ts';
 import {
@@ -141,7 +141,7 @@ export function renderTextMessage(card: Card, mark?: string): DiscordMessageBody
   const mentions = leadingMentions(content);
   const footer = embeds[0]?.footer?.text;
   const title = `**${renderTitle(card)}**`;
-  const footerLine = smallPrint(escapeForDiscordWithin(footer ?? '', FOOTER_MAX));
+  const footerLine = smallPrint(escapeForDiscordWithin(footer ?? '', EMBED_FOOTER_MAX));
   const joinLines = (...lines: (string | undefined)[]) => lines.filter(Boolean).join('\n');
   const room = CONTENT_MAX - joinLines(mentions, title, footerLine).length - 2;
   const shown = withPointerIfCut(card, room);
@@ -205,7 +205,7 @@ const markText = (mark: string): string => `ref ${mark}`;
 
 function renderFooter(text: string | undefined, mark: string | undefined): string {
   const reference = mark ? markText(mark) : '';
-  const cardFooter = unformattedText(text ?? '', FOOTER_MAX - reference.length - 3);
+  const cardFooter = unformattedText(text ?? '', EMBED_FOOTER_MAX - reference.length - 3);
   return [cardFooter, reference].filter(Boolean).join(' · ');
 }
 

@@ -11,7 +11,7 @@ import {
 } from '../../src/core/chat/form-inputs.ts';
 import { truncate } from '../../src/core/text/untrusted.ts';
 import {
-  BUTTON_LABEL_MAX,
+  BUTTON_TEXT_MAX,
   INPUT_TEXT_MAX,
   OPTION_TEXT_MAX,
   OPTION_VALUE_MAX,
@@ -53,7 +53,7 @@ export function commandView(form: CommandForm, memory: ModalMetadata): types.Mod
   const blocks: types.AnyBlock[] = form.fields.filter(({ isFolded }) => !isFolded).flatMap(optionInputs);
   const folded = form.fields.filter(({ isFolded }) => isFolded).length;
   if (folded > 0) {
-    const text = plainText(`${folded} more options`, BUTTON_LABEL_MAX, 'More options');
+    const text = plainText(`${folded} more options`, BUTTON_TEXT_MAX, 'More options');
     blocks.push({
       type: 'actions',
       block_id: MORE_FIELDS,

@@ -9,7 +9,7 @@ export const FALLBACK_MAX = 4_000;
 /** This limits the description of an image. */
 export const ALT_MAX = 1_000;
 export const HEADER_MAX = 150;
-export const BUTTON_LABEL_MAX = 75;
+export const BUTTON_TEXT_MAX = 75;
 export const BUTTONS_MAX = 25;
 export const OPTION_TEXT_MAX = 75;
 /** The types say 75, other sources 150. */

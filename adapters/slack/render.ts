@@ -6,7 +6,7 @@ import { moreItemsNote, truncate, visibleLine } from '../../src/core/text/untrus
 import { cardBodyBlocks, visibleWords } from './card-body.ts';
 import {
   ALT_MAX,
-  BUTTON_LABEL_MAX,
+  BUTTON_TEXT_MAX,
   BUTTONS_MAX,
   DETAILS_MAX,
   FALLBACK_MAX,
@@ -68,7 +68,7 @@ function cardBlocks(card: Card, prefix: string, file?: string): Block[] {
   const mentions = mentionBlocks(card);
   const tip = tipElements(card);
   const reserved =
-    title.length + buttons.length * BUTTON_LABEL_MAX + notes.join('').length + (card.tip ? FOOTER_MAX : 0);
+    title.length + buttons.length * BUTTON_TEXT_MAX + notes.join('').length + (card.tip ? FOOTER_MAX : 0);
 
   const blocks: Block[] = [{ type: 'header', text: { type: 'plain_text', text: title, emoji: false } }];
   blocks.push(...cardBodyBlocks(card, MESSAGE_BUDGET - reserved));
@@ -131,7 +131,7 @@ const smallPrint = (text: string): types.ContextBlock => ({
 });
 
 function buttonElement(action: CardButton, id: string): types.Button {
-  const text = { type: 'plain_text', text: fitPlainText(action.label, BUTTON_LABEL_MAX, 'Go'), emoji: false } as const;
+  const text = { type: 'plain_text', text: fitPlainText(action.label, BUTTON_TEXT_MAX, 'Go'), emoji: false } as const;
   const element: types.Button = { type: 'button', action_id: id, text, value: action.ref };
   if (action.style) element.style = action.style;
   return element;

@@ -22,15 +22,15 @@ export const run = arg.text;
  * The rest are fields of answers. An answer may have more fields than we read, but no other types. A `text` is limited
  * in length and otherwise stays as it came: the renderers make it safe.
  */
-export const text = (max: number) => z.string().max(max);
+export const textUpTo = (max: number) => z.string().max(max);
 /** Perl writes null for what is absent. */
 export function orAbsent<T extends z.ZodType>(field: T) {
   const withoutNull = field.nullable().transform((value) => value ?? undefined);
   return withoutNull.optional();
 }
-export const optionalText = (max: number) => orAbsent(text(max));
+export const optionalText = (max: number) => orAbsent(textUpTo(max));
 export const textOrEmpty = (max: number) =>
-  text(max)
+  textUpTo(max)
     .nullish()
     .transform((value) => value ?? '');
 export const count = z.number().nonnegative();
@@ -41,8 +41,8 @@ export const booleanOrFalse = z
   .transform((value) => value ?? false);
 export const list = <T extends z.ZodType>(item: T) => z.array(item).max(100_000);
 
-export const path = text(20_000);
-export const name = text(400);
+export const path = textUpTo(20_000);
+export const shortName = textUpTo(400);
 export const tcpPort = z.number().int().min(1).max(65_535);
 export const wholeNumber = count.int();
 export const changed = z.boolean();

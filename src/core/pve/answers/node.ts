@@ -1,8 +1,8 @@
 import { z } from 'zod';
-import { flag, maybe, name, num, text, vmid } from './fields.ts';
+import { flag, maybe, name, num, text, validVmid } from './fields.ts';
 
 /** `/nodes/N/netstat` has one row for each network card of a guest. */
-export const GuestCardRow = z.object({ vmid });
+export const GuestCardRow = z.object({ vmid: validVmid });
 
 const strings = maybe(z.array(z.string()));
 
