@@ -139,6 +139,10 @@ function diskLines({ deletable, spared }: Work, zone: string): CardText[] {
   return lines;
 }
 
+/** Files can be read only from a container's disk on ZFS, and only while the guest is on another node. */
+const hasReadableFiles = ({ aside, guest, volids }: JudgedKeptDisks): boolean =>
+  guest?.node !== aside.node && volids.some((volid) => volid.includes(':subvol-'));
+
 function wayLines(node: string, { off, goingOn, isAway }: Work): CardText[] {
   const lines: CardText[] = off.map(
     (kept) => cardText`${guestPart(guestOf(kept))} stays off. To go back to its own disks: ${goBackText(kept)}`,
@@ -147,6 +151,11 @@ function wayLines(node: string, { off, goingOn, isAway }: Work): CardText[] {
   if (!first) return lines;
   const others = off.length > 0 ? 'The other guests' : 'The guests';
   lines.push(`${others} have gone on without those changes, on other disks. Bascule deletes neither state.`);
+  const readable = goingOn.find(hasReadableFiles);
+  if (readable) {
+    const restore = commandText('file restore', { vmid: readable.aside.vmid, from: `${node}:live` });
+    lines.push(cardText`To get a file from the old disks: ${restore}`);
+  }
   if (isAway) lines.push(cardText`To move them home as they are: ${commandText('node return', { node })}`);
   lines.push(cardText`To go back to the kept disks of one: ${goBackText(first)}`);
   return lines;

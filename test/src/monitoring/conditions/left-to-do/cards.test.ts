@@ -47,3 +47,12 @@ test('HA is told to keep a stopped guest stopped when it manages it again', () =
     { options: { state: 'stopped' } },
   ]);
 });
+
+test.each<[string, JudgedKeptDisks, boolean]>([
+  ['is named for a container on ZFS', judgedKept(), true],
+  ['is not named on LVM', judgedKept({ volids: ['local-lvm:vm-103-disk-7'] }), false],
+  ['is not named once the guest is home', judgedKept({ guest: guestWith({ node: 'ovh2' }) }), false],
+])('the way to a file on the old disks %s', (_, kept, isNamed) => {
+  const { text } = keptDisksTrouble('ovh2', [kept], SCENE);
+  expect(text.includes('from:ovh2:live')).toBe(isNamed);
+});
