@@ -48,6 +48,14 @@ test('backup list shows the age of each last backup, and counts the guests witho
   expect(card.table?.rows.join('\n')).toMatch(/117 .*11 h ago/);
 });
 
+test.each([
+  ['beside a job', [backupJob('nightly', [117])], 'backup cover'],
+  ['without any job', [], 'backup add'],
+])('backup list says how guests get a job %s', async (_, backupJobs, command) => {
+  const { lines } = await answerOf('backup list', {}, { ...madeHoursAgo(11), backupJobs });
+  expect(lines?.at(-1)).toContain(command);
+});
+
 test('backup list shows the problems and counts the rest, with every row under Details', async () => {
   const world = madeHoursAgo(undefined);
   const { table, details } = withTableDetails(await answerOf('backup list', {}, world));
