@@ -41,17 +41,19 @@ export async function recoveryPlanCard(plan: RecoveryPlan, changes: readonly str
     return { title: recoveryPlanTitle(plan), tone: 'plain', lines, files };
   }
   const doubtful = nodes.flatMap(({ byHa }) => byHa).filter(({ why }) => why !== undefined);
-  const mayFail = doubtful.length > 0 ? ` and may fail to start ${doubtful.length}` : '';
   const reasons = doubtful.map(({ member: { detail }, why = '' }) => ({ guest: detail, why }));
-  const whoStarts = hasHaServices(state)
-    ? `HA starts ${countOf(total('byHa') - doubtful.length, 'guest')}${mayFail}, you start ${total('byHand')}`
-    : `you start ${countOf(total('byHand'), 'guest')}`;
+  const outcome = describeOutcome({
+    byHa: total('byHa') - doubtful.length,
+    doubtful: doubtful.length,
+    byHand: total('byHand'),
+    stuck: total('stuck'),
+  });
   return {
     title: recoveryPlanTitle(plan),
     tone: total('stuck') + doubtful.length > 0 ? 'warning' : 'plain',
     lines: [
       ...lines,
-      `If their node fails, ${whoStarts} by hand, ${total('stuck')} must wait for the node or a backup.`,
+      outcome,
       ...comebackLines(
         nodes.flatMap(({ byHa, byHand, stuck }) => [
           ...[...byHa, ...byHand].filter(({ comeback }) => comeback.way === 'after'),
@@ -87,4 +89,17 @@ export function recoveryPlanInShort({ state, nodes }: RecoveryPlan, changes: rea
     lines.push({ says: 'Guests that must wait for their node or a backup if it fails', count: stuck, command });
   if (changes.length > 0) lines.push({ says: 'Changes since the last plan', count: changes.length });
   return { heading: 'Recovery plans', lines };
+}
+
+/** Counts the guests by who brings them back, and leaves out the ways that none takes. */
+function describeOutcome({ byHa, doubtful, byHand, stuck }: Record<'byHa' | 'doubtful' | 'byHand' | 'stuck', number>) {
+  const ofHa = [
+    ...(byHa > 0 ? [`starts ${countOf(byHa, 'guest')}`] : []),
+    ...(doubtful > 0 ? [`may fail to start ${byHa > 0 ? doubtful : countOf(doubtful, 'guest')}`] : []),
+  ];
+  const ways = ofHa.length > 0 ? [`HA ${ofHa.join(' and ')}`] : [];
+  const counted = (count: number) => (ways.length > 0 ? count : countOf(count, 'guest'));
+  if (byHand > 0) ways.push(`you start ${counted(byHand)} by hand`);
+  if (stuck > 0) ways.push(`${counted(stuck)} must wait for the node or a backup`);
+  return ways.length > 0 ? `If their node fails, ${ways.join(', ')}.` : 'No guest has to be started if a node fails.';
 }

@@ -44,7 +44,7 @@ test('a job that has not run since a failover leaves old disks, from which HA ma
 test('no start is promised under an HA rule that is not understood', async () => {
   const unclear = { ...world(), homes: [{ ...anywhere('ct:104'), unknown: 'of a new rule' }] };
   const card = await answerOf('recovery plan', {}, unclear);
-  expect(card.lines?.[0]).toContain('HA starts 0 guests');
+  expect(card.lines?.[0]).not.toContain('HA starts');
   expect(markdownOf(card)).toContain('it is not known whether HA starts it, because of a new rule');
 });
 

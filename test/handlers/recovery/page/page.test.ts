@@ -43,6 +43,11 @@ test('the recovery plan uses the admin’s own login instead of root, and contai
   expect(page).not.toMatch(/ssh root@|hunter2/);
 });
 
+test('the card does not count a way back that no guest takes', async () => {
+  const card = await answerOf('recovery plan', {}, { ...world(), services: [], homes: [], jobs: [] });
+  expect(card.lines?.[0]).toMatch(/^If their node fails, \d+ guests must wait for the node or a backup\.$/);
+});
+
 test('a cluster without HA gets a plan that does not speak of it', async () => {
   const sites = [{ name: 'Paris', nodes: ['ovh1', 'ovh3'] }];
   const card = await answerOf('recovery plan', {}, { ...world(), services: [], homes: [] }, { sites });
