@@ -143,7 +143,7 @@ function preview(plan: Plan<RecoverIntent>): PlanPreview {
     dangers.push({ code: 'caution', says: `${describeUncheckedReceive(to)} The result has the line that ends it.` });
   const ofHa = previewHolds(holds);
   const age = plan.observations.find(({ label }) => label === `Disks on ${to}`);
-  const whyOff = noDisksOn ? undefined : cardText`Why ${from} is off: ${verbatim(proof)}`;
+  const whyOff = noDisksOn ? undefined : cardText`${from} counts as off. ${verbatim(proof)}`;
   const ofRestore = isFromBackup(plan) ? restoreDetails(plan) : [];
   const card = previewCard(plan, [...lines, ...ofHa.lines], {
     summary: lostPool ? `${proof}.` : whyOff,

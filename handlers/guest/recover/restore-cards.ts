@@ -37,7 +37,7 @@ export function describeChoice(plans: readonly Recovery[]): string | undefined {
   const takes = formatDuration(roundUpToMinute(seconds));
   const down = plans.length > 1 ? 'the guests stay down' : 'the guest stays down';
   const { from, lostPool } = oldest.intent;
-  const cost = `This goes back to ${age}, and takes about ${takes}.`;
+  const cost = `Recovering now goes back to ${age}, and takes about ${takes}.`;
   if (lostPool === 'empty') return cost;
   if (lostPool === 'failed') return `If the pool can be repaired, waiting loses no data, but ${down}. ${cost}`;
   return `Waiting for ${from} loses no data, but ${down}. ${cost}`;

@@ -21,7 +21,7 @@ export function previewOnSpare(plan: SparePlan): PlanPreview {
   const age = plan.observations.find(({ label }) => label === BACKUP_AGE);
   const lines = twinOn ? [`Its stopped copy on ${twinOn} is set aside first, and keeps its disks.`] : [];
   const card = previewCard(plan, lines, {
-    summary: cardText`Why ${nodes} ${lost.nodes.length > 1 ? 'are' : 'is'} off: ${verbatim(proof)}`,
+    summary: cardText`${nodes} ${lost.nodes.length > 1 ? 'count' : 'counts'} as off. ${verbatim(proof)}`,
     dangers: [
       {
         code: 'destroys-data',

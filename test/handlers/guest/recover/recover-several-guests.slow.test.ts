@@ -29,7 +29,7 @@ test('one button, one proof and one approval start the guests that ran on a node
   await oscar.fills('Start guests of pve2 elsewhere…', { seen: 'its lights are dark' });
   const plan = await nina.reads('start 3 guests on pve1 instead of pve2');
   expect(plan.split('\n').slice(1, 7)).toEqual([
-    'Why pve2 is off: oscar saw: its lights are dark',
+    'pve2 counts as off. oscar saw: its lights are dark',
     expect.stringContaining('A failed ping is no proof'),
     expect.stringContaining('Data written after the last replication is missing'),
     ...[103, 102, 101].map((vmid) => expect.stringMatching(`^${vmid} guest${vmid} on pve1: replicated at .* ago$`)),
