@@ -24,7 +24,9 @@ export function updatePreview(plan: Plan<NodeUpdateIntent>): PlanPreview {
   const isLong = nodes.length > MOST_NODE_LINES;
   details.unshift(...(isLong ? [`Order: ${nodes.map(({ node }) => node).join(', ')}.`] : turnLines));
   details.push('The update stops at the first failure. You can also stop it between steps.');
-  const card = previewCard(plan, [], { summary: summarizeTurns(nodes), dangers, details });
+  // The title counts the nodes.
+  const states = { node: 'all' };
+  const card = { ...previewCard(plan, [], { summary: summarizeTurns(nodes), dangers, details }), states };
   return isLong ? { ...card, details: [...(card.details ?? []), ...turnLines] } : card;
 }
 
