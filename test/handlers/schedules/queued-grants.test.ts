@@ -12,7 +12,7 @@ import { sample } from '../../src/requests/samples.ts';
 import { CT } from '../../src/runs/scripted.ts';
 import { granted, queueEntry } from '../../support/commands/fake-access.ts';
 import { NOW } from '../../support/commands/fake-cluster-reader.ts';
-import { contextOf, type Scenario } from '../ssh/scenario.ts';
+import { account, contextOf, type Scenario } from '../ssh/scenario.ts';
 
 /** A change of Alice's access waits for CT 103, which runs now. A row names the one other request in the store. */
 
@@ -122,4 +122,30 @@ test('a removal that is asked for after the schedule’s request stops the grant
   await expect(planQueuedGrant({ person: 'alice', vmid: '103' }, context)).rejects.toMatchObject({
     why: 'Request r1 would remove this access',
   });
+});
+
+const NEW_MAC = { mac: 'BC:24:11:99:99:99' };
+
+// biome-ignore format: one case on each line
+test.each<[Parameters<typeof queueEntry>[0], 'waits for the start of' | 'is dropped for', string, object]>([
+  ['revoke', 'waits for the start of', 'a guest that may only have got another MAC address', NEW_MAC],
+  ['keys', 'waits for the start of', 'such a guest too', NEW_MAC],
+  ['grant', 'is dropped for', 'such a guest', NEW_MAC],
+  ['grant', 'waits for the start of', 'a guest whose node is off', { ...NEW_MAC, status: 'unknown' }],
+  ['revoke', 'is dropped for', 'a VM that has got the number of its container', { ...NEW_MAC, type: 'qemu' }],
+])('a queued %s %s %s', async (kind, verdict, _, guest) => {
+  const records = [queueEntry(kind, granted({ jump: undefined }))];
+  const { reader, kept } = contextOf({ guest: { status: 'stopped', ...guest }, records });
+  const usual = contextWith('grant', sample());
+  const asked = await askedIn({ ...usual, reader, kept: { ...usual.kept, entries: kept.entries } });
+  expect(asked).toHaveLength(verdict === 'is dropped for' ? 1 : 0);
+});
+
+test('the marks of an earlier grant do not make a guest with another MAC address that of a queued grant', async () => {
+  // After a loss of records, only a grant that is dropped is asked for.
+  const context = {
+    ...contextWith('grant', sample(), { guest: NEW_MAC, users: [account()] }),
+    storeDoubt: { provenUntil: NOW },
+  };
+  expect(await askedIn(context)).toHaveLength(1);
 });
