@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { configuredContent } from '../../../src/core/pve/content-types.ts';
+import { readerOfAnswers } from './reader-of-answers.ts';
 import { openCluster } from './simulated-cluster.ts';
 
 test.each([
@@ -18,4 +19,19 @@ test.each([
   const storage = (await view.storages(node)).find(({ id }) => id === disk.storage)!;
   expect(storage.content.includes('rootdir')).toBe(takesNewDisks);
   expect(configuredContent(storage.content)).toEqual(content.split(',').sort());
+});
+
+// biome-ignore format: this is a table
+test.each<[string, object, string[]]>([
+  ['that uses no metadata has failed', { metadata_used: 0 }, ['thin']],
+  ['that uses some works', { metadata_used: 4096 }, []],
+  ['whose metadata is not reported is not known to have failed', {}, []],
+  ['of the same name in another volume group is another pool', { metadata_used: 0, vg: 'other' }, []],
+  ['of another name in the same group is too', { metadata_used: 0, lv: 'other' }, []],
+])('a thin pool %s', async (_, pool, failed) => {
+  const reader = readerOfAnswers({
+    '/nodes/ovh1/disks/lvmthin': [{ vg: 'pve', lv: 'data', ...pool }],
+    '/storage': [{ storage: 'thin', type: 'lvmthin', vgname: 'pve', thinpool: 'data' }],
+  });
+  expect(await reader.failedThinPools('ovh1')).toEqual(failed);
 });

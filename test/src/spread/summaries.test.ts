@@ -38,3 +38,17 @@ test('a cluster that nobody has looked at for three minutes is stalled, until so
   await after({ looks: 2 });
   expect(stalled()).toEqual(['never-taken']);
 });
+
+test('the history of a cluster is put together from its listed guests and those that are gone', async () => {
+  const summaries = new ClusterSummaries({ now: () => 0 });
+  const history = { since: 5, guests: { 101: { goneAt: 9 } } };
+  await summaries.refresh({
+    pulses: async () => [
+      { cluster: 'off', edition: 1, pulse: JSON.stringify({ history }) },
+      { cluster: 'of-an-older-bot', edition: 1, pulse: '{}' },
+    ],
+    guests: async () => JSON.stringify([{ vmid: 102, history: { name: 'wiki' } }, { vmid: 103 }]),
+  });
+  expect(summaries.historyOf('off')).toStrictEqual({ since: 5, guests: { 101: { goneAt: 9 }, 102: { name: 'wiki' } } });
+  expect(['of-an-older-bot', 'never-taken'].map((name) => summaries.historyOf(name))).toEqual([undefined, undefined]);
+});

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { JudgedKeptDisks } from '../../../../src/core/old-disks/read.ts';
 import type { KeptRecord } from '../../../../src/core/store/kept-records.ts';
 import {
+  findSwapsByRoot,
   forgetNamesInUse,
   releaseNumbersOfAway,
   updateKeptContents,
@@ -72,4 +73,23 @@ test.each<[string, Partial<JudgedKeptDisks>, number, boolean]>([
   const parts = { store, clock: { now: () => minutes * 60_000 } } as never;
   await releaseNumbersOfAway([{ ...aside, run: 'r', writtenAt: 0 }], [judgedKept({ aside, ...kept })], parts);
   expect(written).toEqual(isReleased ? [setAside()] : []);
+});
+
+test('a number stays held if a run has written its record again meanwhile', async () => {
+  const aside = setAside({ isNumberHeld: true });
+  const { written, parts } = storeWith(aside);
+  const gone = judgedKept({ aside, guest: undefined, volids: [] });
+  await releaseNumbersOfAway([{ ...aside, run: 'r', writtenAt: 5 }], [gone], parts);
+  expect(written).toEqual([]);
+});
+
+const AT_HOME = { guest: { ...judgedKept().guest!, node: 'ovh2' }, inUse: [OLD_DISK] };
+
+test.each<[string, Partial<JudgedKeptDisks>, boolean]>([
+  ['on the node that kept them was put back by root', AT_HOME, true],
+  ['on another node was not', { inUse: [OLD_DISK] }, false],
+  ['during a restore was not', { ...AT_HOME, aside: setAside({ isNumberHeld: true }) }, false],
+  ['of other names was not', { guest: AT_HOME.guest }, false],
+])('a guest with its disks %s', (_, kept, isSwap) => {
+  expect(findSwapsByRoot([judgedKept(kept)], storeWith().parts)).toHaveLength(isSwap ? 1 : 0);
 });
