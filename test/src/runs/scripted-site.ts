@@ -45,6 +45,8 @@ export interface SiteState {
   cannotSend: readonly string[];
   /** The node finds that a restored file has changed. */
   isFileUsed: boolean;
+  isBackupUnread?: boolean;
+  areStoragesUnread?: boolean;
 }
 
 export interface SiteStory extends Partial<SiteState> {
@@ -102,7 +104,7 @@ export async function runOnSite(requests: readonly (readonly ScriptedPlan[])[], 
   const log: string[] = [];
   const guestOf = (vmid: number) => requests.flat().find(({ guest }) => guest.vmid === vmid)!.guest;
   const tasks = new Map<number, { begunAt: number; end: PromiseWithResolvers<boolean>; isStopped?: true }>();
-  const cutOffIf = (isDown: boolean) => {
+  const cutOffIf = (isDown: boolean | undefined) => {
     if (isDown) throw failed('no route', { sent: 'no' });
   };
 
@@ -170,13 +172,16 @@ export async function runOnSite(requests: readonly (readonly ScriptedPlan[])[], 
       return Object.entries(online).map(([name, isOnline]) => ({ name, online: isOnline }));
     },
     stillAnswers: async () => false,
+    membership: async () => ({ quorate: true }),
     async storages() {
+      cutOffIf(site.areStoragesUnread);
       const tank = { id: 'tank', type: 'lvmthin', content: ['rootdir'], active: true, shared: false, total: 100 * GIB };
       return [{ ...tank, free: (100 - fillOfTank()) * GIB }];
     },
-    backupGuest: async (_node: string, volid: string) => ({
-      disks: [{ key: 'rootfs', held: true, size: (guestOf(Number(volid.slice(7))).writes ?? 0) * GIB }],
-    }),
+    async backupGuest(_node: string, volid: string) {
+      cutOffIf(site.isBackupUnread);
+      return { disks: [{ key: 'rootfs', held: true, size: (guestOf(Number(volid.slice(7))).writes ?? 0) * GIB }] };
+    },
   };
   const nodeProgram = {
     reader: {

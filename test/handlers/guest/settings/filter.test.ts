@@ -1,5 +1,12 @@
 import { expect, test } from 'vitest';
-import { filterBySettings, matchSettings, type SettingFilter } from '../../../../handlers/guest/settings/filter.ts';
+import {
+  describeFilterLimits,
+  describeSettingFilter,
+  filterBySettings,
+  isFilterForVms,
+  matchSettings,
+  type SettingFilter,
+} from '../../../../handlers/guest/settings/filter.ts';
 import type { GuestSetting } from '../../../../src/core/cluster/guest-settings.ts';
 import { fail } from '../../../../src/core/failure.ts';
 
@@ -24,6 +31,16 @@ test.each<[SettingFilter, Record<string, string | GuestSetting>, string | undefi
   [{ pending: true }, { args: { now: 'secret', next: 'other' } }, 'args changed'],
   [{ pending: true }, { cores: '2' }, undefined],
   [{ pending: false }, { cores: { now: '2', next: '4' } }, undefined],
+  [{ bridge: 'LAN' }, { net0: 'bridge=Lan' }, 'Bridge of net0: Lan'],
+  [{ storage: 'NAS' }, { scsi0: 'Nas:vm-1-disk-0,size=8G' }, 'scsi0 (8G)'],
+  [{ storage: 'nas' }, { description: 'nas:secret' }, undefined],
+  [{ cdrom: 'ANY' }, ISO, 'CD medium of ide2: nas:iso/Debian.iso'],
+  [{ cdrom: 'ubuntu' }, ISO, undefined],
+  [{ cdrom: 'non' }, { ide2: 'none,media=cdrom' }, undefined],
+  [{ cdrom: 'none' }, { ide2: 'none,media=cdrom' }, 'no CD medium'],
+  [{ onboot: true }, { onboot: '1' }, 'Start at boot: yes'],
+  [{ onboot: false }, { onboot: '1' }, undefined],
+  [{ pending: false }, { cores: '2' }, 'nothing pending'],
   [{ onboot: true, vlan: '20' }, { onboot: '1', net0: 'bridge=a' }, undefined],
 ])('the filter %j finds in %j: %s', (filter, lines, says) => {
   expect(matchSettings(settingsOf(lines), { type: 'qemu' }, filter)).toBe(says);
@@ -43,4 +60,21 @@ test('a guest that cannot or may not be read stays as unknown, and only the othe
   const found = await filterBySettings(guests as never, { onboot: true }, { reader, may } as never);
   expect([...found].map(([vmid, { isUnknown }]) => `${vmid} ${isUnknown}`)).toEqual(['1 true', '2 true', '3 true']);
   expect(asked).toEqual([3, 4]);
+});
+
+// biome-ignore format: this is a table
+test.each<[SettingFilter, string, RegExp, boolean]>([
+  [{}, '', /^$/, false],
+  [{ vlan: '20' }, 'in VLAN 20', /^Only the tags[^|]*$/, false],
+  [{ vlan: '' }, 'with a card in no VLAN', /trunks/, false],
+  [{ bridge: 'vmbr1', onboot: false }, 'on bridge vmbr1 and without start at boot', /^$/, false],
+  [{ storage: 'nas', pending: true }, 'on storage nas and with pending settings', /^Disks that only a snapshot[^|]*$/, false],
+  [{ cdrom: 'any' }, 'with an ISO image', /^$/, true],
+  [{ cdrom: 'None' }, 'without an ISO image', /^$/, true],
+  [{ cdrom: 'company' }, 'with the ISO image company', /^$/, true],
+  [{ agent: false }, 'without guest agent', /whether the agent runs/, true],
+])('a list by %j is of guests “%s”, and says what it cannot have found', (filter, words, limits, isForVms) => {
+  expect(describeSettingFilter(filter)).toBe(words);
+  expect(describeFilterLimits(filter).join('|')).toMatch(limits);
+  expect(isFilterForVms(filter)).toBe(isForVms);
 });

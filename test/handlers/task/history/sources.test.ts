@@ -101,3 +101,11 @@ test.each([
   const records = { ...noRecords, requests: async () => Object.assign([], isCut ? { isCut } : {}) };
   expect((await read({ records })).gaps).toHaveLength(count);
 });
+
+test.each([
+  ['ovh1', [103], 4],
+  ['ovh2', [], 0],
+])('the history of the node %s has only its own guests and their requests', async (node, vmids, count) => {
+  const { pasts, requests } = await read({}, [], { node });
+  expect([pasts.map((past) => past.guest.vmid), requests.length]).toEqual([vmids, count]);
+});

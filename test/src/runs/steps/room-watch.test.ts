@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { BACKUP_TEST } from '../../../../src/core/backups/restore-tests/verdict.ts';
 import { copyPlan, overwritePlan, recoveryPlan, runOnSite, type SiteStory } from '../scripted-site.ts';
 
 /** The storage is half full, and each restore writes for ten minutes. */
@@ -19,6 +20,14 @@ test.each<[string, Requests, SiteStory, string, number]>([
   ['one that was warned of goes before a larger one', [[copyPlan(writing(1, 30, { mayNotFit: true }))], [copyPlan(writing(2, 40))]], {}, 'stop1', 95.6],
   ['a storage of the same name on another node has its own turn', [[copyPlan(writing(1, 30))], [copyPlan(writing(2, 40, { node: 'ovh3' }))]], { at: { 30: { fill: 92 } } }, 'stop1 stop2', 96.2],
   ['the next is stopped if there is still no room', [[copyPlan(writing(1, 1))], [copyPlan(writing(2, 2))]], { at: { 30: { fill: 96 } } }, 'stop2 stop1', 96.2],
+  ['a backup test goes before a larger restore', [[copyPlan(writing(1, 30), BACKUP_TEST)], [copyPlan(writing(2, 40))]], {}, 'stop1', 95.6],
+  ['a larger restore that has ended is not waited for', [[copyPlan(writing(1, 30))], [copyPlan(writing(2, 31, { seconds: 60 }))]], {}, 'stop1', 95.6],
+  ['nor is a larger one that writes to another storage', [[copyPlan(writing(1, 50))], [copyPlan(writing(2, 60, { storage: 'other' }))]], {}, 'stop1', 95.6],
+  ['the warning about one guest of a recovery does not count for the others', [[recoveryPlan(writing(1, 30, { mayNotFit: true })), recoveryPlan(writing(2, 40))]], {}, 'stop1', 95.6],
+  ['without its backup, a restore is known by the storage that it names', [[copyPlan(writing(1, 60))]], { isBackupUnread: true }, 'stop1', 95.5],
+  ['so one that names another is left alone', [[copyPlan(writing(1, 10, { storage: 'other' }))]], { fill: 97, isBackupUnread: true }, '', 97],
+  ['a backup that was not read is asked for again', [[copyPlan(writing(1, 30))], [copyPlan(writing(2, 40))]], { isBackupUnread: true, at: { 360: { isBackupUnread: false } } }, 'stop2', 95.6],
+  ['a storage that is not reported for a while is measured again', [[copyPlan(writing(1, 60))]], { areStoragesUnread: true, at: { 60: { areStoragesUnread: false } } }, 'stop1', 95.5],
   ['a recovery goes on with its other guests', [[recoveryPlan(writing(1, 40)), recoveryPlan(writing(2, 30))]], {}, 'stop1', 95.6],
   ['a stop that does not arrive is sent again', [[copyPlan(writing(1, 60))]], { cannotSend: ['stop1'], at: { 460: { cannotSend: [] } } }, 'stop1', 96.5],
 ])('%s', async (_, requests, story, stopped, mostPercent) => {
