@@ -19,6 +19,7 @@ test.each<Row>([
   ['and calls one that no backup holds the only copy', destroy(), [risk('no-known-copy', 103, OLD_DISK, 'is the only copy')], kept({}, [OLD_DISK]), rescanned],
   ['so does the overwrite of a container', replace({ vmid: 103 }), DELETED, kept(), rescanned],
   ['the overwrite of a VM names it as staying', replace({ vmid: 103 }), [note(OLD_DISK, 'stays')], kept(), rescanned, guest(103, { type: 'qemu' })],
+  ['the destroy of a VM deletes it', destroy(), DELETED, kept({ type: 'qemu' }), rescanned, guest(103, { type: 'qemu' })],
   ['the removal of that disk names it', removeDisk({ disk: 'unused1', volid: OLD_DISK }), DELETED, kept(), rescanned],
   ['the removal of another unused disk does not', removeDisk(), NOTHING, kept(), rescanned],
   ['a disk that the config does not name is not deleted', destroy(), NOTHING, kept()],

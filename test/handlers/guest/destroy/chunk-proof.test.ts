@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { checks } from '../../../../handlers/checks/index.ts';
+import { findUnreadBase } from '../../../../handlers/guest/destroy/chunk-proof.ts';
 import { assertStepsPass } from '../../../../src/core/changes/checked-plan.ts';
 import { expectPlan, type Row, typed } from '../../../support/commands/command-cases.ts';
 import { backup, backupJob, GIB } from '../../../support/commands/fake-cluster-reader.ts';
@@ -20,9 +21,19 @@ test.each<Row>([
   ['needs none as the first one', PLAIN, earlier(), onServer],
   ['needs none after a verified one', PLAIN, earlier({ verified: 'ok' }, {}), onServer],
   ['needs none after one that was restored', PLAIN, earlier({ readAt: 1 }), onServer],
+  ['needs none after a damaged one, on which the server does not build', PLAIN, earlier({ verified: 'failed' }, { verified: 'ok' }), onServer],
+  ['awaits its verification where the policies allow no restore', AWAITS, earlier({}), onServer, withChecks, inContext(() => ({ isDenied: (action) => action === 'ct.restore' }))],
   ['has an unread one tested, whatever is before that', TESTED, earlier({}, { verified: 'ok' }), onServer, withChecks],
   ['awaits its verification where a test has no room', AWAITS, earlier({}), onServer, storage('local-zfs', { free: GIB / 100 })],
   ['awaits it where only root could restore the guest', AWAITS, earlier({}), onServer, withChecks, ({ world }) => { world.archived = { [world.backups[0]!.volid]: { setup: { unprivileged: false } } }; }],
 ])('the last backup %s', (_name, expected, ...given) =>
   expectPlan('ct destroy', expected, typed({ vmid: '110', backup: 'yes' }), ...given),
 );
+
+test.each([
+  ['on another storage', { storage: 'other' }],
+  ['of a VM with the same number', { volid: 'backups:backup/vm/110/2027-01-13T02:30:00Z' }],
+])('a newer verified backup %s proves nothing of the one that the next builds on', (_, newer) => {
+  const base = backup(110, 35);
+  expect(findUnreadBase([backup(110, 11, { verified: 'ok', ...newer }), base], 'backups', 'lxc')).toBe(base);
+});

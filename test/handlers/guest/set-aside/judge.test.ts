@@ -28,6 +28,9 @@ test.each<[string, Partial<SetAsideQuestion>, object]>([
   ['without any it is refused', { routes: [NEVER_SAVED] }, { refusal: 'no-backup' }],
   ['unless it gets one', { backsUp: true, routes: [NEVER_SAVED] }, goes('restore', false)],
   ['a refusal is about the cluster that has the storage', { routes: [LACKING, NO_KEY] }, { route: NO_KEY }],
+  ['of several twins, the one with newer data takes over', { twins: [...twin('runs', undefined), { ...twin('stopped', 'here')[0]!, cluster: 'third' }] }, goes('fetch', false, 'third')],
+  ['otherwise one that runs does', { twins: [...twin('stopped', undefined), { ...twin('runs', undefined)[0]!, cluster: 'third' }] }, goes('fetch', true, 'third')],
+  ['a twin that has no route is not overwritten', { twins: twin('stopped', 'there'), backsUp: true, routes: [THIRD] }, goes('restore', false, 'third')],
   ['a site with one cluster has nowhere to go', { backsUp: true }, { refusal: 'nowhere-to-go' }],
 ])('%s', (_, question, expected) => {
   expect(judgeSetAside({ hostsBot: false, backsUp: false, twins: [], routes: [], ...question })).toMatchObject(expected);

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { type SetAsideWork, stepsToSetAside } from '../../../../handlers/guest/set-aside/steps.ts';
 import { changesOfPlan } from '../../../../src/core/changes/step-changes.ts';
+import { KEPT_CONTENTS_RECORDS } from '../../../../src/core/old-disks/contents.ts';
 import { setAside } from '../../../support/commands/set-aside.ts';
 
 const GUEST = { vmid: 103, type: 'lxc', name: 'wiki', node: 'ovh2', status: 'running', onboot: true, volumes: [] };
@@ -33,4 +34,16 @@ test('setting a config aside counts as a shutdown and a restore, and not as a re
   expect(changesOfPlan({ steps: stepsOf({}).slice(-1) })).toMatchObject([
     { kind: 'other', vmid: 103, countsAs: [{ action: '{guest}.shutdown' }, { action: '{guest}.restore' }] },
   ]);
+});
+
+test.each([
+  [
+    'with a backup, the kept disks hold nothing newer than that',
+    named('backup'),
+    { since: setAside().until, unsaved: [] },
+  ],
+  ['without one, no time is claimed', [], { unsaved: [] }],
+])('%s', (_, backup, value) => {
+  const { call } = stepsOf({ backup }).find(({ name }) => name === 'contents')!;
+  expect(call).toEqual(expect.objectContaining({ shelf: KEPT_CONTENTS_RECORDS, value }));
 });

@@ -11,6 +11,7 @@ const parts = {
 
 test.each([
   ['another cluster', 'spare', true],
+  ['another cluster in capitals', 'SPARE', true],
   ['a node of another cluster', 'virt2', true],
   ['a node that this cluster has too', 'both', false],
   ['a cluster that the asker may not see', 'hidden', false],
@@ -25,4 +26,12 @@ test.each([
   expect(offers?.[0].options).toEqual(
     isRefused ? { vmid: 'wiki', backup: 'yes', aside: 'yes', cluster: 'prod' } : undefined,
   );
+});
+
+test.each([
+  ['another command with a target', 'replication add', 'prod'],
+  ['a migration in a cluster that the asker may not see', 'ct migrate', 'hidden'],
+])('%s is left to its own refusal', async (_, name, cluster) => {
+  const asked = { ask: {}, cluster, parsed: { command: { name }, options: { vmid: 'wiki', target: 'spare' } } };
+  await expect(refuseMoveToOtherCluster(asked as never, parts as never)).resolves.toBeUndefined();
 });

@@ -14,6 +14,16 @@ test.each<[string, ChangeByRoot['lostWith'], SetAside[], object[]]>([
   ['of a running node gets one too', undefined, [], [{ ...FOUND, until: 90, mayGoHome: false }]],
   ['that has a record gets no second', OUTAGE, [setAside({ until: 50 })], []],
   ['whose disks have one gets none either', undefined, [setAside({ until: 10 })], []],
+  ['whose digest has one gets none', undefined, [setAside({ digest: 'c', volumes: [] })], []],
+  ['is not covered by the record of other disks', undefined, [setAside({ volumes: ['local-zfs:other'] })], [FOUND]],
+  ['nor by that of another node', undefined, [setAside({ node: 'ovh3' })], [FOUND]],
+  ['nor by that of another guest', OUTAGE, [setAside({ vmid: 104 })], [FOUND]],
+  [
+    'of another node than the failed one does not go home',
+    { ...OUTAGE, node: 'ovh3' },
+    [],
+    [{ until: 90, mayGoHome: false }],
+  ],
   ['of a second outage gets its own', OUTAGE, [setAside({ until: 10 })], [{ until: 50 }]],
 ])('a kept config %s', async (_, lostWith, records, missing) => {
   const change = { guest: setAside(), at: 90, lostWith };

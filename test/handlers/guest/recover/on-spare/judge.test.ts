@@ -20,6 +20,7 @@ test.each<[string, Partial<SpareFacts>, object | undefined]>([
   ['lacks a bridge on every node gets a line', { obstacles: ['no bridge', 'no bridge'] }, { why: 'no bridge', root: 'settings' }],
   ['only root can restore gets a line that starts it', { comeback: { way: 'root', source, why: 'privileged', reattached: [] } }, { root: 'nothing' }],
   ['has a number outside the range gets another', { comeback: { way: 'none', cause: 'number', why: '' } }, { root: 'number' }],
+  ['has a twin of unknown state is not restored over it', { holder: { status: 'unknown' } }, { isNeedless: true }],
   ['cannot be judged is left out', { comeback: { way: 'unknown', why: 'unread' } }, { why: 'unread' }],
 ])('a guest that %s', (_, facts, refusal) => {
   expect(judgeOnSpare({ ...FITS, ...facts })).toEqual(refusal && expect.objectContaining(refusal));

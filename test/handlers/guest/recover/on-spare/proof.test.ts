@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
-import { assertClusterIsOff, type LostClusterSighting } from '../../../../../handlers/guest/recover/on-spare/proof.ts';
+import {
+  assertClusterIsOff,
+  type LostClusterSighting,
+  readLostCluster,
+} from '../../../../../handlers/guest/recover/on-spare/proof.ts';
 import { fail } from '../../../../../src/core/failure.ts';
 
 type Lost = { readonly isSilent?: boolean; readonly status?: number; readonly hasSsh?: boolean };
@@ -36,4 +40,19 @@ test.each<[string, Lost, Partial<LostClusterSighting>, RegExp]>([
   ['back for a while after the approval', {}, { approvedLastSeenAt: 50 }, /has answered since/],
 ])('the recovery of a cluster that is %s', async (_, lost, sighting, answer) => {
   expect(await ask(lost, sighting)).toMatch(answer);
+});
+
+test.each([
+  ['another cluster that the bot remembers', 'prod', true],
+  ['the spare itself', 'spare', false],
+  ['one that the asker does not see', 'hidden', false],
+  ['one that was never seen', 'new', false],
+])('%s (%s) can be the lost cluster: %s', async (_, name, isFound) => {
+  const context = {
+    clusters: ['prod', 'spare', 'new'].map((one) => ({ name: one })),
+    monitored: { lastSeen: (one: string) => (one === 'new' ? undefined : { name: one }) },
+    reader: { name: 'spare' },
+  };
+  const found = await readLostCluster(name, context as never).catch((error) => error.why);
+  expect(found).toEqual(isFound ? { name } : `The bot remembers no other cluster ${name}`);
 });

@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
-import { describeRootRestore, nthFreeVmid } from '../../../../../handlers/guest/recover/on-spare/root-line.ts';
+import {
+  describeRootRestore,
+  keepFromBootingLine,
+  nthFreeVmid,
+} from '../../../../../handlers/guest/recover/on-spare/root-line.ts';
 
 const restore = {
   guest: { type: 'lxc', vmid: 101 },
@@ -20,4 +24,19 @@ test.each([
 
 test('the lines of several guests get different free numbers', () => {
   expect([0, 1, 2].map((rank) => nthFreeVmid(102, new Set([103]), rank))).toEqual([102, 104, 105]);
+});
+
+test('root’s line for a VM without a chosen storage leaves that to the backup', () => {
+  const vm = { ...restore, guest: { type: 'qemu', vmid: 101 }, storage: undefined, twinOn: undefined } as const;
+  expect(describeRootRestore(vm, 'nothing')).toMatch(/: qmrestore \S+ 101 && qm start 101$/);
+});
+
+test('on the lost host, no config is set aside before all its guests are stopped', () => {
+  const line = keepFromBootingLine([
+    { type: 'lxc', vmid: 101, node: 'virt1' },
+    { type: 'qemu', vmid: 200, node: 'virt1' },
+  ]);
+  expect(line).toMatch(
+    /^\(for v in 101; do pct stop .*stopped \|\| exit; done; for v in 200; do qm stop .*stopped \|\| exit; done; .*mv -n/,
+  );
 });
