@@ -23,7 +23,7 @@ test.each<[string, Requests, SiteStory, string, number]>([
   ['a backup test goes before a larger restore', [[copyPlan(writing(1, 30), BACKUP_TEST)], [copyPlan(writing(2, 40))]], {}, 'stop1', 95.6],
   ['a larger restore that has ended is not waited for', [[copyPlan(writing(1, 30))], [copyPlan(writing(2, 31, { seconds: 60 }))]], {}, 'stop1', 95.6],
   ['nor is a larger one that writes to another storage', [[copyPlan(writing(1, 50))], [copyPlan(writing(2, 60, { storage: 'other' }))]], {}, 'stop1', 95.6],
-  ['the warning about one guest of a recovery does not count for the others', [[recoveryPlan(writing(1, 30, { mayNotFit: true })), recoveryPlan(writing(2, 40))]], {}, 'stop1', 95.6],
+  ['within a recovery too, the guest that was warned of goes first', [[recoveryPlan(writing(1, 30, { mayNotFit: true })), recoveryPlan(writing(2, 40))]], {}, 'stop1', 95.6],
   ['without its backup, a restore is known by the storage that it names', [[copyPlan(writing(1, 60))]], { isBackupUnread: true }, 'stop1', 95.5],
   ['so one that names another is left alone', [[copyPlan(writing(1, 10, { storage: 'other' }))]], { fill: 97, isBackupUnread: true }, '', 97],
   ['a backup that was not read is asked for again', [[copyPlan(writing(1, 30))], [copyPlan(writing(2, 40))]], { isBackupUnread: true, at: { 360: { isBackupUnread: false } } }, 'stop2', 95.6],
