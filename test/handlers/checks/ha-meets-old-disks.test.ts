@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { SetAside } from '../../../src/core/store/set-aside.ts';
 import { planOf } from '../../support/commands/call-command.ts';
-import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { fourNodes, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { keeping, OLD_DISK, setAside } from '../../support/commands/set-aside.ts';
 import { wordsOf } from '../guest/recover/lost-guest.ts';
 
@@ -23,4 +23,14 @@ test.each<[string, string, Record<string, string>, Partial<SetAside>, boolean]>(
   const kept = keeping([setAside({ volumes: [PRESENT], ...record })]);
   const outcome = await wordsOf(planOf('ha set', { vmid: '103', ...options }, world, { kept }).then(() => 'planned'));
   expect(outcome).toContain(isRefused ? 'HA would start it from that old data' : 'planned');
+});
+
+test('a node that is off may still keep the old disk, so HA does not get the guest either', async () => {
+  const world = fourNodes();
+  world.permissions['/']?.push('Sys.Console');
+  world.services = [{ sid: 'ct:103', node: 'ovh1', state: 'ignored', requested: 'ignored' }];
+  withNodesOff(world, 'ovh2');
+  const kept = keeping([setAside({ volumes: [PRESENT] })]);
+  const outcome = await wordsOf(planOf('ha set', { vmid: '103', state: 'started' }, world, { kept }));
+  expect(outcome).toContain('HA would start it from that old data');
 });

@@ -163,3 +163,11 @@ test.each([{ vlan: '20' }, { onboot: false }, { pending: true }])(
     expect(list).toThrow(/are UNKNOWN/);
   },
 );
+
+test.each([
+  ['that finds guests', { onboot: 'yes' }, true],
+  ['that finds none', { bridge: 'vmbr99' }, false],
+])('a list by settings %s is shown only to the asker', async (_, filter, hasTable) => {
+  const card = await answerOf('list', filter, fourNodes());
+  expect([card.private, card.table !== undefined]).toEqual([true, hasTable]);
+});
