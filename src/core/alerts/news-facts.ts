@@ -87,6 +87,8 @@ type HaFacts = OutageFacts & {
   /** `failback` is only the guest's setting. `movesBack` says that HA will act on it. */
   failback?: boolean;
   movesBack?: boolean;
+  /** The nodes to which the guest was sent in turn, if there were several or it has failed. */
+  tried?: readonly string[];
   memory?: { node: string; used: number; total: number };
   oldCopies?: readonly EndangeredCopy[];
   /** These two have schemas of their own, beside their readers. */

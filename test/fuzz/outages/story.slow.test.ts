@@ -34,6 +34,8 @@ const LOOSE_RULE = 354_772_901;
 const SILENT_MASTER = 152_076_393;
 /** In this one the node that would overwrite the lost changes fails too. */
 const SENDER_DOWN = 152_076_394;
+/** In this one a guest fails back while another keeps the alert open. */
+const EARLY_FAILBACK = 240_914_534;
 
 const SORTS_OF_CLAIM = [
   'copy kept',
@@ -63,7 +65,7 @@ if (askedFor === undefined) {
       ...SAMPLE,
       RUN_UNDER_WAY,
       NOTHING_LOST,
-      ...(IS_FULL_RUN ? [BACK_ON_OLD_DISKS, SILENT_MASTER, SENDER_DOWN] : []),
+      ...(IS_FULL_RUN ? [BACK_ON_OLD_DISKS, SILENT_MASTER, SENDER_DOWN, EARLY_FAILBACK] : []),
     ];
     for (const scenario of seeds.map(scenarioOf)) {
       const { violations, confirmed } = await playOutage(scenario);

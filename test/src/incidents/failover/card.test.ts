@@ -100,6 +100,22 @@ test('a guest for which HA finds no node counts as down until it has one, and no
   expect(JSON.stringify(cardAfter({ ...waits, endedAt: T + 300 }))).not.toMatch(/110 db|for 40 s/);
 });
 
+test('HA’s move back is promised only until it has happened', () => {
+  const away = moved(103, 'robotoff', T - 60, { facts: { movesBack: true } });
+  const back = news({ kind: 'ha-failback', phase: 'goes-on', guest: away.guest, endedAt: T + 400 });
+  const detailsOf = (...all: News[]) => drawnCard(of(unreachable, ...all), cardContext).details;
+  expect(detailsOf(away)).toContain('HA will move 103 back to ovh2 when that node rejoins.');
+  expect(detailsOf(away, back)?.join()).not.toContain('will move');
+});
+
+test.each([
+  ['starts', undefined, '103 robotoff starts on ovh2'],
+  ['runs', T + 400, '103 robotoff runs on ovh2 again'],
+])('a guest that was given back to its own node %s there, and not where HA tried it', (_, endedAt, words) => {
+  const givenBack = moved(103, 'robotoff', T - 60, { endedAt, facts: { tried: ['ovh3', 'ovh2'] } });
+  expect(drawnCard(of(givenBack), cardContext).title).toBe(`Failover from ovh2: ${words}`);
+});
+
 test('sixty guests are one line, and each has its own in the details', () => {
   const card = drawnCard(of(...Array.from({ length: 60 }, (_, n) => moved(100 + n, `g${n}`, T - 60))), cardContext);
   expect(card.title).toBe('Failover from ovh2: 60 guests run on ovh3');
