@@ -31,6 +31,8 @@ test('a node that is off may still keep the old disk, so HA does not get the gue
   world.services = [{ sid: 'ct:103', node: 'ovh1', state: 'ignored', requested: 'ignored' }];
   withNodesOff(world, 'ovh2');
   const kept = keeping([setAside({ volumes: [PRESENT] })]);
-  const outcome = await wordsOf(planOf('ha set', { vmid: '103', state: 'started' }, world, { kept }));
+  const outcome = await wordsOf(
+    planOf('ha set', { vmid: '103', state: 'started' }, world, { kept }).then(() => 'planned'),
+  );
   expect(outcome).toContain('HA would start it from that old data');
 });

@@ -86,7 +86,7 @@ test.each<Row>([
   ['leaves the target open if the config has none', { lines: [MEANING, /target:…/] }, noJob, around({ defaults: { ...defaults, ct: { ...defaults.ct, replicateTo: [] } } })],
   ['offers no second job', { lines: [MEANING] }, itsJob({ disabled: true })],
   ['claims less if one guest is unknown', { title: /^3 guests without a known/ }, hidden(), off('ovh2')],
-  ['says that nobody has searched', { title: /known/, lines: [MEANING, /only by monitoring/, NEXT] }, noJob, unsearched],
+  ['says that nobody has searched', { title: /known/, lines: [MEANING, /only monitoring/, NEXT] }, noJob, unsearched],
   ['says that some guests were skipped', { lines: [MEANING, /for some guests:/, NEXT] }, hidden(), unread()],
   ['names three unread machines', { lines: [MEANING, /on a, b, c:/, NEXT] }, noJob, unread('a', 'b', 'c')],
   ['does not name a fourth', { lines: [MEANING, /on a, b, c and more:/, NEXT] }, noJob, unread('a', 'b', 'c', 'd')],

@@ -19,7 +19,7 @@ const runWith = (...steps: object[]) => ({ steps, left: [] }) as never;
 test.each([
   [undefined, /^Waiting for ovh2 loses no data/],
   ['failed', /^If the pool can be repaired/],
-  ['empty', /^This goes back/],
+  ['empty', /^Recovering now goes back/],
 ])('the plan says whether waiting helps if the lost pool is %s', (lostPool, words) => {
   expect(describeChoice([recovery({ lostPool })])).toMatch(words);
 });
