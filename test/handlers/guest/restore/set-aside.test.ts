@@ -7,10 +7,12 @@ import {
   answering,
   around,
   contextOf,
+  failure,
   type Given,
   inContext,
   off,
   scenarioWith,
+  ssh,
 } from '../../../support/commands/scenario.ts';
 import { keeping, OLD_DISK, setAside } from '../../../support/commands/set-aside.ts';
 
@@ -54,6 +56,27 @@ test.each<[string, object, string[], ...Given[]]>([
   expect(steps.map(({ name, undo, byHand }) => [name, undo, byHand])).toEqual(['restore', ...more, 'keep', 'start'].map((name) => [name, undefined, undefined]));
   expect(steps.at(-2)).toMatchObject({ secures: true, call: { value: { node: 'ovh2', isNumberHeld: false, ...record } } });
   expect(observations).toMatchObject([{ label: 'Kept on ovh2' }]);
+});
+
+const ADDED = 'local-zfs:subvol-103-disk-8';
+const ADDED_LINE = { mp1: `${ADDED},mp=/data,backup=1` };
+
+function keptWith(lines: object, more: { since?: number } = {}): Given[] {
+  const aside = setAside({ isNumberHeld: true, volumes: 'mp1' in lines ? [OLD_DISK, ADDED] : [OLD_DISK] });
+  const file = { digest: aside.digest, config: { rootfs: OLD_DISK, ...lines } };
+  const lostGuest = async () => ({ kept: [file] }) as never;
+  return [around({ kept: keeping([aside], 0, { unsaved: [], ...more }) }), ssh({ lostGuest })];
+}
+
+// biome-ignore format: this is a table
+test.each<[string, object | undefined, ...Given[]]>([
+  ['none, if the backup holds them all', undefined, ...keptWith({})],
+  ['one that the backup lacks', { unsaved: [ADDED] }, ...keptWith(ADDED_LINE)],
+  ['none, if the guest was backed up as it left', undefined, ...keptWith(ADDED_LINE, { since: 5 })],
+  ['all, if the kept config cannot be read', { unsaved: [OLD_DISK] }, ...keptWith({}), ssh({ lostGuest: async () => failure() })],
+])('of the disks that were set aside, a restore records as only copies %s', async (_, value, ...given) => {
+  const { steps } = await planWith(...given);
+  expect(steps.find(({ name }) => name === 'contents')?.call).toEqual(value && expect.objectContaining({ value }));
 });
 
 test('a restore under a free number names the disks that have survived there', async () => {
