@@ -1,5 +1,5 @@
 import type { Guest, Volume } from '../../../../src/core/cluster/cluster.ts';
-import { contentsByConfig, keptContentsStep } from '../../../../src/core/old-disks/contents.ts';
+import { contentsBesideBackup, keptContentsStep } from '../../../../src/core/old-disks/contents.ts';
 import { startStep } from '../../../../src/core/operations/guest/power.ts';
 import { restoreStep, withNotesOf } from '../../../../src/core/operations/guest/restore.ts';
 import { releaseNumberStep, setAsideSteps } from '../../../../src/core/operations/guest/set-aside.ts';
@@ -33,7 +33,7 @@ export interface StoppedTwin {
 export function stepsOnSpare(work: SpareWork): readonly PlannedStep[] {
   const { drives, guest, twin } = work;
   const restore = unpackStep(work);
-  const restoring = twin ? inPlaceOfTwin(restore, twin, guest) : [restore];
+  const restoring = twin ? inPlaceOfTwin(restore, twin, work) : [restore];
   const emptying = drives.map(({ key, volid }) => emptyDriveStep(guest, key, volid));
   return [...restoring, ...emptying, startStep(guest, { undo: true })];
 }
@@ -62,8 +62,11 @@ function storageParameters({ archived, guest, place }: SpareWork): ApiCall['para
 }
 
 /** Only the swap of configs undoes this restore. A destroy would take the twin's pool, permissions and jobs along. */
-function inPlaceOfTwin(restore: PlannedStep, twin: StoppedTwin, guest: Guest): readonly PlannedStep[] {
+function inPlaceOfTwin(restore: PlannedStep, twin: StoppedTwin, work: SpareWork): readonly PlannedStep[] {
+  const { archived, backup, guest } = work;
   const { aside, oldDriveRemoval, volumes } = twin;
+  // The backup is the other twin's, so its time says nothing about these disks.
+  const { unsaved } = contentsBesideBackup(volumes, { ...backup, owner: undefined }, archived);
   const [hold, setAside] = setAsideSteps(aside, guest.node, { by: aside.node });
   const goesWith = setAside.name;
   const { undo: _destroy, byHand: _lines, ...unpack } = restore;
@@ -72,7 +75,7 @@ function inPlaceOfTwin(restore: PlannedStep, twin: StoppedTwin, guest: Guest): r
     setAside,
     ...(oldDriveRemoval ? [{ ...oldDriveRemoval, goesWith }] : []),
     { ...unpack, goesWith },
-    { ...keptContentsStep(aside, contentsByConfig(volumes, undefined)), secures: true, goesWith },
+    { ...keptContentsStep(aside, { unsaved }), secures: true, goesWith },
     { ...releaseNumberStep(aside), secures: true },
   ];
 }

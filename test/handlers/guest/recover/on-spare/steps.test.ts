@@ -75,6 +75,15 @@ test('in the place of a twin, only the swap of configs undoes the restore, and i
 
 const twoDisks = parseArchivedConfig(`${CONTAINER}mp0: tank:subvol-150-disk-1,mp=/srv,backup=1,size=8G\n`);
 
+test.each([
+  ['holds all its disks', twoDisks, []],
+  ['lacks one of its disks', USUAL.archived, ['tank:subvol-150-disk-1']],
+])('if the other cluster’s backup %s, the record of a twin says so', (_, archived, unsaved) => {
+  const backup = { ...BACKUP, owner: 'another-cluster' } as const;
+  const plan = build({ archived, backup, twin: { ...twin, volumes: twoDisks.setup.volumes } });
+  expect(stepOf(plan, 'contents')?.call).toHaveProperty('value', { unsaved });
+});
+
 // biome-ignore format: this is a table
 test.each<[string, Partial<SpareWork>, object]>([
   ['a guest joins its pool', {}, { pool: 'web' }],
