@@ -134,8 +134,9 @@ async function workOutContents(aside: SetAside, sources: OldDiskSources): Promis
   const listing = await unlessFailed(() => reader.backups(aside));
   const earlier = listing?.found.filter((one) => one.at <= aside.until && isOwnBackup(one) && isIntactBackup(one));
   const [backup] = earlier?.toSorted((a, b) => b.at - a.at) ?? [];
-  const archived = backup && (await unlessFailed(() => reader.backupGuest(aside.node, backup.volid)));
-  return backup && archived ? contentsBesideBackup(volumes, backup, archived) : contentsByConfig(volumes, undefined);
+  if (!backup) return listing?.unread.length === 0 ? contentsByConfig(volumes, undefined) : undefined;
+  const archived = await unlessFailed(() => reader.backupGuest(aside.node, backup.volid));
+  return archived && contentsBesideBackup(volumes, backup, archived);
 }
 
 /** Whether that node lets the bot delete a kept disk. Otherwise cards give root's lines. */
