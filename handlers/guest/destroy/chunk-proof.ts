@@ -7,7 +7,7 @@ import type { Lock } from '../../../src/core/plans/lock-names.ts';
 import { type PlannedStep, RUN_MARKER } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
-import { readGuestBackups } from '../../backup/inventory/guest-backups.ts';
+import { readNeededBackups } from '../../backup/inventory/guest-backups.ts';
 import { withUnlocking } from '../../backup/restore-test/copy-steps.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
@@ -49,7 +49,7 @@ export async function planChunkProof(
   const approved = context.previous?.intent;
   const awaiting: PlannedProof = { ...NO_PROOF, intent: { awaitsVerification: true } };
   if (approved?.awaitsVerification) return awaiting;
-  const { backups } = await readGuestBackups(context.reader, guest);
+  const { backups } = await readNeededBackups(context.reader, guest, `${storage}:`);
   const base = findUnreadBase(backups, storage, guest.type)?.volid ?? approved?.testCopy?.backup;
   if (base === undefined) return NO_PROOF;
   const test = await attempt(() => planTest(guest, base, context));

@@ -10,6 +10,8 @@ const earlier = (...parts: object[]) =>
   world({ backupJobs: [backupJob('nightly', [110])], backups: parts.map((part, n) => backup(110, 11 + 24 * n, part)) });
 const onServer = storage('backups', { type: 'pbs' });
 const withChecks = inContext(() => ({ assertStepsPass: (draft, context) => assertStepsPass(draft, context, checks) }));
+const backups = async () => ({ found: [], unread: [{ id: 'backups', why: 'timeout' }] }) as never;
+const unlisted = inContext(({ reader }) => ({ reader: { ...reader, backups } }));
 const PLAIN = { sent: [{ protected: 1 }, { purge: 1 }], preview: { lines: [/last backup/, /^It has no snapshots/] } };
 const REMOVAL = expect.objectContaining({ name: 'remove-copy', goesWith: 'restore' });
 const TESTED = { intent: { testCopy: { start: false } }, steps: expect.arrayContaining([REMOVAL]) };
@@ -22,6 +24,7 @@ test.each<Row>([
   ['needs none after a verified one', PLAIN, earlier({ verified: 'ok' }, {}), onServer],
   ['needs none after one that was restored', PLAIN, earlier({ readAt: 1 }), onServer],
   ['needs none after a damaged one, on which the server does not build', PLAIN, earlier({ verified: 'failed' }, { verified: 'ok' }), onServer],
+  ['is not taken for the first one if the list fails', { refused: 'unavailable', why: /timeout/ }, earlier({}), onServer, unlisted],
   ['awaits its verification where the policies allow no restore', AWAITS, earlier({}), onServer, withChecks, inContext(() => ({ isDenied: (action) => action === 'ct.restore' }))],
   ['has an unread one tested, whatever is before that', TESTED, earlier({}, { verified: 'ok' }), onServer, withChecks],
   ['awaits its verification where a test has no room', AWAITS, earlier({}), onServer, storage('local-zfs', { free: GIB / 100 })],
