@@ -31,7 +31,8 @@ export function findStaleTwin(here: Runs, there: Runs, at = Infinity): StaleTwin
       overtaken.add(twin).add(other);
       lead = undefined;
     } else if (kind === 'alone' && lead?.twin !== twin) {
-      if (lead) overtaken.add(other);
+      // The takeover may be among the runs that were dropped.
+      if (lead || knownSince > 0) overtaken.add(other);
       lead = { twin, since: run.from };
     }
   }

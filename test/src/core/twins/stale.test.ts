@@ -35,3 +35,12 @@ test('later runs do not count for an earlier time, nor runs whose surroundings a
   expect(findStaleTwin(here, there, 400)).toBe('there');
   expect(findStaleTwin({ runs: [ran(900)], runsSince: 800 }, there)).toBeUndefined();
 });
+
+// biome-ignore format: one case on each line
+test.each<[string, GuestRun[], StaleTwin | undefined]>([
+  ['the old copy stays off', [ran(0, 100)], 'here'],
+  ['it starts while the spare’s copy is down', [ran(0, 100), ran(2000)], undefined],
+  ['it is restored first', [ran(0, 100), ran(2000, undefined, first)], 'there'],
+])('the spare’s copy has rebooted so often that its takeover is forgotten, and %s', (_, here, stale) => {
+  expect(findStaleTwin({ runs: here }, { runs: [ran(900, 1000), ran(3000)], runsSince: 800 })).toBe(stale);
+});
