@@ -6,6 +6,7 @@ import { unlessFailed } from '../../../src/core/failure.ts';
 import { OWNED_VMS_MEMORY, type OwnedVm, type OwnedVms, ownedVmsSchema } from '../../../src/core/people/owned-vms.ts';
 import { sshKeyFingerprint } from '../../../src/core/people/ssh-key-fingerprint.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { isGuestDestroyed } from '../../../src/core/store/set-aside.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { readCloudInitKeys, readVmOwnerNote } from '../../vm/create/owner.ts';
 
@@ -30,12 +31,22 @@ async function readOwnedVm(vm: Guest, reader: ClusterReader): Promise<OwnedVm | 
   return { vmid: vm.vmid, label: guestLabel(vm), person: owner.id, login: owner.login, fingerprints };
 }
 
+/** A VM that is not listed may be hidden from the token, or wait for its restore. Its owner then still has root in it. */
+async function findOutOfSight(owned: readonly OwnedVm[], listed: readonly Guest[], context: ScheduleContext) {
+  const unlisted = owned.map(({ vmid }) => vmid).filter((vmid) => !listed.some((guest) => guest.vmid === vmid));
+  const isGone = async (vmid: number) =>
+    (await isGuestDestroyed(vmid, context)) || (await context.reader.guestTemplates()).some((one) => one.vmid === vmid);
+  const gone = await mapWithLimit(unlisted, (vmid) => unlessFailed(() => isGone(vmid)));
+  return unlisted.filter((_, index) => !gone[index]);
+}
+
 /** What cannot be read stays as it was remembered. */
 export async function refreshOwnedVms(context: ScheduleContext): Promise<OwnedVms> {
   const { clock, reader } = context;
   const before = (await context.recall(ownedVmsSchema, OWNED_VMS_MEMORY)) ?? { owned: [], others: [], told: [] };
-  const vms = (await unlessFailed(() => reader.guests()))?.filter(({ type }) => type === 'qemu');
-  if (!vms) return before;
+  const listed = await unlessFailed(() => reader.guests());
+  if (!listed) return before;
+  const vms = listed.filter(({ type }) => type === 'qemu');
   const known = new Map<number, OwnedVm | undefined>(before.others.map((vmid) => [vmid, undefined]));
   for (const vm of before.owned) known.set(vm.vmid, vm);
   const due = vmsToRead(vms, before.others, clock.now());
@@ -45,6 +56,7 @@ export async function refreshOwnedVms(context: ScheduleContext): Promise<OwnedVm
   const vmids = vms
     .map(({ vmid }) => vmid)
     .filter((vmid) => known.has(vmid))
+    .concat(await findOutOfSight(before.owned, listed, context))
     .sort((a, b) => a - b);
   const owned = vmids.flatMap((vmid) => known.get(vmid) ?? []);
   const after = { owned, others: vmids.filter((vmid) => !known.get(vmid)), told: before.told };

@@ -14,25 +14,34 @@ const OF_DANA = new Map([
   ['sshkeys', { now: sshkeys }],
 ]);
 const unread = () => fail('unavailable', { what: 'Not read', why: 'no answer', next: '' });
+const TAKEN = { vmidFree: async () => false };
 
 // biome-ignore format: this is a table
-test.each<[string, object[], Guest[] | undefined, Map<string, { now: string }> | undefined, object[]]>([
+test.each<[string, object[], Guest[] | undefined, Map<string, { now: string }> | undefined, object[], object?]>([
   ['is found with the keys that the bot put there', [], [vm(200)], OF_DANA, [OWNED]],
   ['is no container', [], [vm(200, { type: 'lxc' })], OF_DANA, []],
   ['is forgotten with the line in its notes', [OWNED], [vm(200)], new Map(), []],
   ['is forgotten once it is gone', [OWNED], [], OF_DANA, []],
+  ['is forgotten once a container has its number', [OWNED], [vm(200, { type: 'lxc' })], OF_DANA, [], TAKEN],
+  ['is forgotten as a template', [OWNED], [], OF_DANA, [], { ...TAKEN, guestTemplates: async () => [vm(200)] }],
+  ['stays while the token does not see it', [OWNED], [], OF_DANA, [OWNED], TAKEN],
+  ['stays while nobody can say that it is gone', [OWNED], [], OF_DANA, [OWNED], { vmidFree: async () => unread() }],
   ['stays while it cannot be read', [OWNED], [vm(200)], undefined, [OWNED]],
   ['stays while its node is off', [OWNED], [vm(200, { status: 'unknown' })], new Map(), [OWNED]],
   ['stays while the cluster does not answer', [OWNED], undefined, undefined, [OWNED]],
-])('a VM with an owner %s', async (_, owned, guests, settings, expected) => {
+])('a VM with an owner %s', async (_, owned, guests, settings, expected, reads = {}) => {
   let memory = { owned, others: [], told: [] };
   await refreshOwnedVms({
     clock: { now: () => 0 },
     defaults: {},
+    kept: { entries: async () => [] },
     reader: {
       guests: async () => guests ?? unread(),
       guestDetailFromConfig: async () => ({ description: (settings ?? unread()).get('description')?.now }),
       settings: async () => settings,
+      guestTemplates: async () => [],
+      vmidFree: async () => true,
+      ...reads,
     },
     recall: async () => memory,
     remember: async (value: typeof memory) => { memory = value; },
