@@ -1,6 +1,7 @@
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { findKeptDisks } from '../../../src/core/old-disks/find-kept.ts';
+import { isGuestOf } from '../../../src/core/old-disks/read.ts';
 import { isSameVolume } from '../../../src/core/pve/volume-use.ts';
 import { readSetAside } from '../../../src/core/store/set-aside.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
@@ -28,8 +29,9 @@ export async function findOldDisksElsewhere(
     findKeptDisks(records, reader),
     attempt(() => findNewerData(guest, reader)),
   ]);
+  const isOwn = await Promise.all(keptDisks.map(({ aside }) => isGuestOf(aside, guest, reader)));
   const ofRecords = keptDisks
-    .filter(({ volids }) => volids.length > 0)
+    .filter(({ volids }, index) => volids.length > 0 && isOwn[index])
     .map(({ aside: { node, until }, volids }) => ({
       node,
       until,

@@ -67,7 +67,7 @@ export async function judgeKeptDisksOf(
 }
 
 /** The guest may have been destroyed since, and another may have got its number. */
-async function isGuestOf(aside: SetAside, guest: Guest, reader: ClusterReader): Promise<boolean> {
+export async function isGuestOf(aside: SetAside, guest: Guest, reader: ClusterReader): Promise<boolean> {
   if (aside.type !== guest.type) return false;
   if (isGuestOfRecord(aside, guest)) return true;
   const detail = await unlessFailed(() => reader.guestDetail(guest));

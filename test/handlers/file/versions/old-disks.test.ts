@@ -31,6 +31,7 @@ test.each<[string, string[], ...Given[]]>([
   ['not while that is off', [], kept(), off('ovh2')],
   ['not its own node', [], kept({ node: 'ovh1' })],
   ['not one that keeps another guest’s', [], kept({ vmid: 110 })],
+  ['nor those of an earlier guest with its number', [], kept({ name: 'payroll', mac: 'BC:24:11:99:99:99' })],
   ['not once the disks are gone', [], kept(), answering({ disksOf: async () => [] })],
   ['the target of a job that has not run', ['ovh3'], neverRun],
   ['not while that target is off', [], neverRun, off('ovh3')],
