@@ -69,7 +69,7 @@ export interface RunCourse {
   isGivenUp(member: MemberPlan): boolean;
   /** Whether the course itself makes sure before step `n` that the failed node is still off. */
   checksNodeItself(n: number): boolean;
-  /** Says why this step must not be sent, if so. */
+  /** Says why this step must not be sent, or sent again, if so. */
   objectionTo(planned: PlannedStep): Promise<string | undefined>;
   /** Whether the other guests go on after this step has failed, or its result is unknown. */
   goesOnAfter(planned: PlannedStep, row: StoredStep): boolean;
