@@ -1,9 +1,11 @@
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
+import { throwRefusal } from '../../../src/core/failure.ts';
 import { findKeptDisks } from '../../../src/core/old-disks/find-kept.ts';
 import { isGuestOf } from '../../../src/core/old-disks/read.ts';
 import { isSameVolume } from '../../../src/core/pve/volume-use.ts';
 import { readSetAside } from '../../../src/core/store/set-aside.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { findNewerData } from '../../replication/safeguards/newer-data.ts';
 
@@ -43,4 +45,20 @@ export async function findOldDisksElsewhere(
     .filter(({ job, sign }) => sign !== 'untold' || job.disabled)
     .map(({ node }) => ({ node, until: 0, has: () => true }));
   return [...ofRecords, ...ofJobs];
+}
+
+/** Refuses a volume that an earlier guest with this number has left on that node. Its files may be somebody else's. */
+export async function assertNotOfEarlierGuest(
+  guest: Guest,
+  { node, volid }: { readonly node: string; readonly volid: string },
+  { reader, kept }: Pick<ReadContext, 'reader' | 'kept'>,
+): Promise<void> {
+  const records = (await readSetAside(kept, reader.name)).filter((one) => one.vmid === guest.vmid && one.node === node);
+  for (const { aside, volids } of await findKeptDisks(records, reader)) {
+    if (!volids.some((one) => isSameVolume(one, volid)) || (await isGuestOf(aside, guest, reader))) continue;
+    throwRefusal('conflict', {
+      why: `On ${node}, ${volid} is the old disk of an earlier guest with the number ${guest.vmid}`,
+      next: cardText`choose a version of this guest: ${commandText('file versions', { vmid: guest.vmid })}`,
+    });
+  }
 }

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { findOldDisksElsewhere } from '../../../../handlers/file/versions/old-disks.ts';
+import { pickFileVersion } from '../../../../handlers/file/versions/pick.ts';
 import { copiedAt } from '../../../support/commands/replication-times.ts';
 import {
   all,
@@ -44,4 +45,21 @@ test.each<[string, string[], ...Given[]]>([
 test('a node has only the volumes that it keeps', async () => {
   const [found] = await find(kept());
   expect([found?.has(OLD_DISK), found?.has('local-zfs:subvol-103-disk-0')]).toEqual([true, false]);
+});
+
+const EARLIER_GUEST = { name: 'payroll', mac: 'BC:24:11:99:99:99' };
+const ROOT_DISK = 'local-zfs:subvol-103-disk-0';
+
+test.each<[string, Parameters<typeof setAside>[0], string]>([
+  ['its own old disk', {}, 'replica'],
+  ['no disk of an earlier guest with its number', EARLIER_GUEST, 'earlier guest'],
+  ['a replica beside such a disk', { ...EARLIER_GUEST, volumes: [OLD_DISK] }, 'replica'],
+  ['a replica while another node keeps such a disk', { ...EARLIER_GUEST, node: 'ovh3' }, 'replica'],
+])('from:ovh2:live reads %s', async (_, parts, words) => {
+  const records = around({ kept: keeping([setAside({ volumes: [ROOT_DISK], ...parts })]) });
+  const context = contextOf(scenarioWith(records, answering({ disksOf: async () => [ROOT_DISK, OLD_DISK] })));
+  const reader = { ...context.reader, ...context.everything };
+  const guest = await context.reader.findGuest('103');
+  const picked = pickFileVersion(guest, { path: '/etc/motd' }, 'ovh2:live', { ...context, reader } as never);
+  expect(await picked.then(({ source }) => source, String)).toContain(words);
 });
