@@ -74,12 +74,14 @@ export class AgentGuard {
   /** Returns the answer that stands in for the agent's, or undefined if it may be asked now. */
   async objection(node: string, vmid: number, line: GuardedLine): Promise<ApiResponse | undefined> {
     try {
-      const reasons = await Promise.all([freezingTask(node, vmid, line), this.#replication(node, vmid, line)]);
+      const [task, jobs] = await Promise.all([freezingTask(node, vmid, line), this.#readJobs(node, vmid, line)]);
       // The lock is read last: it is the only sign that a backup of several guests has come to this one.
       const config = await readData(apiReads.currentConfig(node, 'qemu', vmid), schema.GuestConfigAnswer, line);
       // Without this setting, Proxmox refuses before it touches the VM.
       if (config['agent'] === undefined) return undefined;
-      const reason = config['lock'] ? `the VM is locked (${config['lock']})` : reasons.find(Boolean);
+      // A slow node may take so long over these reads that a job has become due meanwhile.
+      const replication = freezingReplication(jobs, toSeconds(this.#clock.now()));
+      const reason = config['lock'] ? `the VM is locked (${config['lock']})` : (task ?? replication);
       return reason === undefined ? undefined : { status: AGENT_SKIPPED, reason, body: undefined };
     } catch (error) {
       if (error instanceof Unread) return error.answer;
@@ -87,16 +89,12 @@ export class AgentGuard {
     }
   }
 
-  /** A replication has neither a lock nor a task. Jobs run one after the other, so one that is overdue may start any time. */
-  async #replication(node: string, vmid: number, line: GuardedLine): Promise<string | undefined> {
+  async #readJobs(node: string, vmid: number, line: GuardedLine): Promise<readonly ReplicationStateRow[]> {
     const isOwn = ({ id }: { readonly id: string }) => id.startsWith(`${vmid}-`);
     const jobs = await this.#share(apiReads.replicationJobs(), schema.ReplicationJobsAnswer, line, SHARE_JOBS_MS);
-    if (!jobs.some(isOwn)) return undefined;
+    if (!jobs.some(isOwn)) return [];
     const read = apiReads.replicationState(node);
-    const own = (await this.#share(read, schema.ReplicationStatesAnswer, line, SHARE_STATES_MS)).filter(isOwn);
-    if (own.some(({ pid }) => pid !== undefined)) return 'its replication is running';
-    const now = toSeconds(this.#clock.now());
-    return own.some((job) => isAboutToRun(job, now)) ? 'its replication is about to start' : undefined;
+    return (await this.#share(read, schema.ReplicationStatesAnswer, line, SHARE_STATES_MS)).filter(isOwn);
   }
 
   #share<S extends z.ZodType>(read: ApiRead, rows: S, line: GuardedLine, ms: number): Promise<z.output<S>> {
@@ -108,6 +106,12 @@ export class AgentGuard {
     answer.catch(() => this.#shared.delete(key));
     return answer;
   }
+}
+
+/** A replication has neither a lock nor a task. Jobs run one after the other, so one that is overdue may start any time. */
+function freezingReplication(jobs: readonly ReplicationStateRow[], now: number): string | undefined {
+  if (jobs.some(({ pid }) => pid !== undefined)) return 'its replication is running';
+  return jobs.some((job) => isAboutToRun(job, now)) ? 'its replication is about to start' : undefined;
 }
 
 /** `next_sync` is 0 while the target of a failed job is offline. The removal of a job freezes nothing. */
