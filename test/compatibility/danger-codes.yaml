@@ -59,3 +59,5 @@
 0.14.0: [several-snapshots]
 
 0.15.0: [backup-failed-test]
+
+0.16.0: [backup-into-itself, backup-on-root-disk, backups-unencrypted, runs-twice]
