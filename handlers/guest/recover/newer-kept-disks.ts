@@ -2,7 +2,7 @@ import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { throwRefusal } from '../../../src/core/failure.ts';
-import { contentsByConfig, keptContentsStep } from '../../../src/core/old-disks/contents.ts';
+import { contentsBesideGuest, keptContentsStep } from '../../../src/core/old-disks/contents.ts';
 import { findKeptDisks, type KeptDisks } from '../../../src/core/old-disks/find-kept.ts';
 import { findKeptConfig } from '../../../src/core/old-disks/read.ts';
 import { startStep } from '../../../src/core/operations/guest/power.ts';
@@ -105,7 +105,7 @@ export async function planFromKeptDisks(
     steps: [
       ...pauses,
       ...swapSteps(present, { ...aside, digest: file.digest }, aside, whileOff),
-      keptContentsStep(present, contentsByConfig(setup.volumes, aside.until)),
+      keptContentsStep(present, contentsBesideGuest(setup.volumes, old.volumes, aside.until)),
       { ...startStep({ ...guest, node: to }), whileOff },
     ],
   };

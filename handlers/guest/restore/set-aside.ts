@@ -1,19 +1,17 @@
-import { disksNotInBackup } from '../../../src/core/backups/shortfalls.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { fail, unlessFailed } from '../../../src/core/failure.ts';
-import { contentsByConfig, keptContentsStep, readKeptContents } from '../../../src/core/old-disks/contents.ts';
+import { contentsByConfig, keptContentsStep } from '../../../src/core/old-disks/contents.ts';
 import { describeOldDisks } from '../../../src/core/old-disks/describe.ts';
 import { judgeGuestlessDisks } from '../../../src/core/old-disks/guestless.ts';
 import { isGuestOfRecord } from '../../../src/core/old-disks/lacks.ts';
-import { findKeptConfig, readKeptConfigsOn } from '../../../src/core/old-disks/read.ts';
+import { amendContentsOfReturned } from '../../../src/core/old-disks/read.ts';
 import { releaseNumberStep } from '../../../src/core/operations/guest/set-aside.ts';
 import { storageOfVolume } from '../../../src/core/operations/lookups.ts';
 import type { PlannedStep } from '../../../src/core/plans/plan.ts';
-import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
-import { readSetAside, type SetAside, setAsideKey } from '../../../src/core/store/set-aside.ts';
+import { readSetAside, type SetAside } from '../../../src/core/store/set-aside.ts';
 import { planAroundOldDrive } from '../recover/old-drive.ts';
 import type { InPlaceIntent } from './intent.ts';
 
@@ -31,9 +29,7 @@ export async function withOldDisksKept(
   if (!aside) return withSurvivingDisksNamed(plan, guest, context);
   assertOwnsHeldNumber(aside, { ...guest, mac: plan.target.identity });
   const removals = await planOldDriveRemoval(guest, aside, plan.intent, context);
-  const holds = await (aside.isNumberHeld
-    ? amendContents(aside, plan.intent, context)
-    : readContents(plan.intent, context));
+  const holds = await readContents(aside, plan.intent, context);
   const contents = holds ? [keptContentsStep(aside, holds)] : [];
   const stays = `${guestLabel(guest)} stays as it was restored.`;
   const steps = plan.steps.flatMap((step) => {
@@ -75,26 +71,11 @@ async function planOldDriveRemoval(
   return removal ? [removal] : [];
 }
 
-async function readContents({ at, backup, node }: InPlaceIntent, { everything }: PlanContext) {
-  return contentsByConfig((await everything.backupGuest(node, backup)).setup.volumes, at);
-}
-
-/**
- * A guest that was set aside without a backup may have a disk that the restored backup lacks. Unless its kept config
- * can be read, that may be any. Resolves undefined if the record needs no change.
- */
-async function amendContents(aside: SetAside, { backup, node }: InPlaceIntent, context: PlanContext) {
+async function readContents(aside: SetAside, { at, backup, node }: InPlaceIntent, context: PlanContext) {
   const { everything, kept, nodes } = context;
-  const recorded = (await readKeptContents(kept)).get(setAsideKey(aside));
-  if (!recorded || recorded.since !== undefined) return undefined;
-  const [archived, configs] = await Promise.all([
-    everything.backupGuest(node, backup),
-    readKeptConfigsOn(aside, { reader: everything, kept, nodes }),
-  ]);
-  const { volumes } = parseGuestSetup((configs && findKeptConfig(aside, configs))?.config ?? {});
-  const saved = volumes.filter((disk) => disksNotInBackup([disk], archived).length === 0).map(({ volid }) => volid);
-  const more = aside.volumes.filter((volid) => !saved.includes(volid) && !recorded.unsaved.includes(volid));
-  return more.length > 0 ? { ...recorded, unsaved: [...recorded.unsaved, ...more] } : undefined;
+  const { volumes } = (await everything.backupGuest(node, backup)).setup;
+  if (!aside.isNumberHeld) return contentsByConfig(volumes, at);
+  return amendContentsOfReturned(aside, volumes, { reader: everything, kept, nodes });
 }
 
 /** A new installation loses the configs, while the disks on another pool survive. */

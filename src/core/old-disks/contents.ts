@@ -42,10 +42,25 @@ export function contentsBesideBackup(
   return { since: backup.at, unsaved: unsaved.map(({ volid }) => volid) };
 }
 
-/** Without a backup to compare with, the config tells which disks backups leave out. */
-export function contentsByConfig(volumes: readonly Volume[], since: number | undefined): KeptContents {
-  const unsaved = volumes.filter(holdsData).filter(({ notBackedUp }) => notBackedUp);
+/**
+ * The guest goes on with `successors` instead of `volumes`. A disk that it lacks there lives on nowhere, and one that
+ * backups leave out was restored empty. Volids tell nothing, since each node numbers its disks by itself.
+ */
+export function contentsBesideGuest(
+  volumes: readonly Volume[],
+  successors: readonly Volume[],
+  since: number | undefined,
+): KeptContents {
+  const saved = successors.filter((disk) => holdsData(disk) && !disk.notBackedUp);
+  const hasSuccessor = (disk: Volume) =>
+    saved.some(({ key, mountpoint }) => key === disk.key && mountpoint === disk.mountpoint);
+  const unsaved = volumes.filter(holdsData).filter((disk) => disk.notBackedUp || !hasSuccessor(disk));
   return { ...(since !== undefined && { since }), unsaved: unsaved.map(({ volid }) => volid) };
+}
+
+/** For a config whose backup is made from it, or has it. It tells which disks that backup leaves out. */
+export function contentsByConfig(volumes: readonly Volume[], since: number | undefined): KeptContents {
+  return contentsBesideGuest(volumes, volumes, since);
 }
 
 /** It needs no undo, since it is read only through the record of the config. */

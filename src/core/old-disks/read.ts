@@ -1,13 +1,13 @@
 import { isOwnBackup } from '../backups/backup-owner.ts';
 import { isIntactBackup } from '../backups/usable-backups.ts';
-import type { Backup, ClusterReader, Guest } from '../cluster/cluster.ts';
+import type { Backup, ClusterReader, Guest, Volume } from '../cluster/cluster.ts';
 import { unlessFailed } from '../failure.ts';
 import type { LostGuest, NodeReader } from '../node-program/nodes.ts';
 import { parseGuestSetup } from '../pve/guest-config.ts';
 import type { KeptRecords } from '../store/kept-records.ts';
 import { readSetAside, type SetAside, setAsideKey } from '../store/set-aside.ts';
 import { mapWithLimit } from '../waiting/slices.ts';
-import { contentsBesideBackup, contentsByConfig, type KeptContents, readKeptContents } from './contents.ts';
+import { contentsBesideBackup, contentsBesideGuest, type KeptContents, readKeptContents } from './contents.ts';
 import { findKeptDisks, type KeptDisks } from './find-kept.ts';
 import { judgeOldDisk, type KeptDiskEvidence, type OldDisk } from './judge.ts';
 import { isGuestOfRecord } from './lacks.ts';
@@ -50,7 +50,7 @@ export async function judgeKeptDisks(
     const ofRecord = recorded.get(setAsideKey(aside));
     const isRecorded = ofRecord !== undefined;
     if (volids.length === 0) return { ...one, disks: [], contents: ofRecord, isRecorded, guest };
-    const contents = ofRecord ?? (one.isUnchecked ? undefined : await workOutContents(aside, sources));
+    const contents = ofRecord ?? (one.isUnchecked ? undefined : await workOutContents(aside, guest, sources));
     const otherCopy = await findOtherCopy(one, guest, listed, reader);
     const disks = volids.map((volid) => judgeOldDisk({ volid, aside, contents, otherCopy }));
     return { ...one, disks, contents, isRecorded, guest };
@@ -124,19 +124,51 @@ export async function readKeptConfigsOn(
   return unlessFailed(() => nodes.lostGuest(asked.name, { vmid, type, from, aside: true }));
 }
 
-/** Not every record says what its disks hold. The kept config and the last backup of that time do. */
-async function workOutContents(aside: SetAside, sources: OldDiskSources): Promise<KeptContents | undefined> {
-  const { reader } = sources;
+async function readKeptVolumes(aside: SetAside, sources: OldDiskSources): Promise<readonly Volume[] | undefined> {
   const configs = await readKeptConfigsOn(aside, sources);
   const file = configs && findKeptConfig(aside, configs);
-  if (!file) return undefined;
-  const { volumes } = parseGuestSetup(file.config);
+  return file && parseGuestSetup(file.config).volumes;
+}
+
+/**
+ * Not every record says what its disks hold. The kept config and the last backup of that time do. If that backup is gone,
+ * the guest shows which disks it has brought back.
+ */
+async function workOutContents(
+  aside: SetAside,
+  guest: Guest | undefined,
+  sources: OldDiskSources,
+): Promise<KeptContents | undefined> {
+  const { reader } = sources;
+  const volumes = await readKeptVolumes(aside, sources);
+  if (!volumes) return undefined;
   const listing = await unlessFailed(() => reader.backups(aside));
   const earlier = listing?.found.filter((one) => one.at <= aside.until && isOwnBackup(one) && isIntactBackup(one));
   const [backup] = earlier?.toSorted((a, b) => b.at - a.at) ?? [];
-  if (!backup) return listing?.unread.length === 0 ? contentsByConfig(volumes, undefined) : undefined;
-  const archived = await unlessFailed(() => reader.backupGuest(aside.node, backup.volid));
-  return archived && contentsBesideBackup(volumes, backup, archived);
+  if (backup) {
+    const archived = await unlessFailed(() => reader.backupGuest(aside.node, backup.volid));
+    return archived && contentsBesideBackup(volumes, backup, archived);
+  }
+  if (!guest || listing?.unread.length !== 0) return undefined;
+  const present = await unlessFailed(() => reader.guestDetail(guest));
+  return present && contentsBesideGuest(volumes, present.volumes, undefined);
+}
+
+/**
+ * A guest that was set aside without a backup comes back with `successors`, which may lack one of its disks. Unless its
+ * kept config can be read, that may be any. Resolves undefined if the record needs no change.
+ */
+export async function amendContentsOfReturned(
+  aside: SetAside,
+  successors: readonly Volume[],
+  sources: OldDiskSources,
+): Promise<KeptContents | undefined> {
+  const recorded = (await readKeptContents(sources.kept)).get(setAsideKey(aside));
+  if (!recorded || recorded.since !== undefined) return undefined;
+  const volumes = await readKeptVolumes(aside, sources);
+  const lacking = volumes ? contentsBesideGuest(volumes, successors, undefined).unsaved : aside.volumes;
+  const more = lacking.filter((volid) => !recorded.unsaved.includes(volid));
+  return more.length > 0 ? { ...recorded, unsaved: [...recorded.unsaved, ...more] } : undefined;
 }
 
 /** Whether that node lets the bot delete a kept disk. Otherwise cards give root's lines. */

@@ -4,7 +4,7 @@ import { unlessFailed } from '../../core/failure.ts';
 import { haSid } from '../../core/ha/ha.ts';
 import { KEPT_CONTENTS_RECORDS, type KeptContents } from '../../core/old-disks/contents.ts';
 import { type ChangeByRoot, findUnrecordedConfigs } from '../../core/old-disks/kept-by-root.ts';
-import type { JudgedKeptDisks, OldDiskSources } from '../../core/old-disks/read.ts';
+import { amendContentsOfReturned, type JudgedKeptDisks, type OldDiskSources } from '../../core/old-disks/read.ts';
 import { canonicalJson, type Json } from '../../core/plans/plan.ts';
 import { taskSucceeded } from '../../core/pve/upid.ts';
 import { type RecentlySetAside, SET_ASIDE_RECORDS, type SetAside, setAsideKey } from '../../core/store/set-aside.ts';
@@ -138,8 +138,10 @@ const SET_ASIDE_WITHIN_MS = toMs(HOUR);
 export async function releaseNumbersOfAway(
   away: readonly RecentlySetAside[],
   found: readonly JudgedKeptDisks[],
-  { clock, store }: Parts,
+  sources: OldDiskSources,
+  parts: Parts,
 ): Promise<void> {
+  const { clock, store } = parts;
   const writtenAt = new Map(away.map((record) => [setAsideKey(record), record.writtenAt]));
   for (const { aside, guest, inUse, volids } of found) {
     const since = writtenAt.get(setAsideKey(aside));
@@ -148,6 +150,13 @@ export async function releaseNumbersOfAway(
     if (!isOver) continue;
     const entry = await store.keptRecord(SET_ASIDE_RECORDS, setAsideKey(aside));
     // A run may have changed the record meanwhile.
-    if (entry?.at === since) await store.writeRecord({ ...entry, value: { ...aside, isNumberHeld: false } }, []);
+    if (entry?.at !== since) continue;
+    if (guest && volids.length > 0) {
+      const restored = await unlessFailed(() => sources.reader.guestDetail(guest));
+      if (!restored) continue;
+      const contents = await amendContentsOfReturned(aside, restored.volumes, sources);
+      if (contents) await write(parts, KEPT_CONTENTS_RECORDS, aside, contents);
+    }
+    await store.writeRecord({ ...entry, value: { ...aside, isNumberHeld: false } }, []);
   }
 }

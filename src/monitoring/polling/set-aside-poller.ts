@@ -128,7 +128,7 @@ export class SetAsidePoller {
     for (const swap of findSwapsByRoot(found, this.#parts))
       await recordConfigsKeptByRoot(swap, all, sources, this.#parts);
     await forgetNamesInUse(found, this.#parts);
-    await releaseNumbersOfAway(this.#away, found, this.#parts);
+    await releaseNumbersOfAway(this.#away, found, sources, this.#parts);
     // A node that has just returned needs a moment to list its storages.
     const isSettled = found.every(({ aside, isUnchecked }) => !isUnchecked || !nodes[aside.node]);
     this.#last = { situation, at: isSettled ? at : at - LIST_DISKS_EVERY + MINUTE };

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { planBackToKeptDisks } from '../../../../handlers/guest/recover/back-to-kept-disks.ts';
 import { Failed, plainFailure } from '../../../../src/core/failure.ts';
 import type { NodeReader } from '../../../../src/core/node-program/nodes.ts';
+import { parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
 import {
   answering,
   around,
@@ -41,6 +42,13 @@ test('replication is paused and the present disks are recorded before the swap',
   const names = ['pause-103-0', 'shutdown', 'hold', 'contents', 'swap', 'keep', 'forget', 'start'];
   expect(steps.map(({ name }) => name).filter((name) => name !== 'pause-103-1')).toEqual(names);
   expect(steps.find(({ name }) => name === 'contents')?.call).toMatchObject({ value: { since: 5 } });
+});
+
+test('a disk that was added after the restore is recorded as an only copy, although backups include it', async () => {
+  const added = 'local-zfs:subvol-103-disk-1';
+  const { volumes } = parseGuestSetup({ rootfs: PRESENT, mp0: `${added},mp=/new,backup=1` });
+  const steps = (await plan(guest(103, { volumes }), disksOn({ ovh1: [PRESENT, added], ovh2: [OLD_DISK] })))?.steps;
+  expect(steps?.find(({ name }) => name === 'contents')?.call).toMatchObject({ value: { unsaved: [added] } });
 });
 
 // biome-ignore format: this is a table

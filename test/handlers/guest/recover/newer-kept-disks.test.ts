@@ -73,3 +73,14 @@ test('the present config is set aside while its node is off, and the kept one ta
   expect(stepOf(plan, 'swap')?.call).toMatchObject({ node: 'ovh4', args: { to: 'ovh4', aside: OLD } });
   expect(stepOf(plan, 'start')).toMatchObject({ whileOff: { node: 'ovh2' } });
 });
+
+test.each([
+  ['is an only copy if the kept config lacks it', {}, [SECOND_DISK]],
+  ['is none if that has it too', { mp0: 'local-zfs:subvol-117-disk-5,mp=/new,backup=1' }, []],
+])('a disk that the guest leaves on the failed node %s', async (_, old, unsaved) => {
+  const outage = afterFirstOutage({}, old, there);
+  const config = { ...CONTAINER, mp0: `${SECOND_DISK},mp=/new,backup=1` };
+  const lostGuest = async () => ({ ...(await outage.program!.lostGuest!('ovh4', {} as never)), config });
+  const plan = await recovering({ ...outage, program: { lostGuest } });
+  expect(stepOf(plan, 'contents')?.call).toMatchObject({ value: { unsaved } });
+});

@@ -69,6 +69,9 @@ const keptFile = (digest: string, rootfs: string) => ({ file: `103.conf.kept-${d
 const lostGuest = async () => ({ kept: [keptFile(ASIDE.digest, OLD_DISK)] }) as never;
 const withNewer = (more: Partial<Backup>, hours = 7) => world({ backups: [BEFORE, backup(103, hours, more)] });
 const onlyOn = (name: string) => ssh({ lostGuest: async (node) => (node === name ? lostGuest() : failure()) });
+const asSecondDisk = async () =>
+  ({ kept: [{ digest: ASIDE.digest, config: { mp7: `${OLD_DISK},mp=/new,backup=1` } }] }) as never;
+const withLaterBackup = world({ backups: [backup(103, 1)] });
 const SINCE_BACKUP = { since: BEFORE.at, unsaved: [] };
 
 // biome-ignore format: this is a table
@@ -79,6 +82,9 @@ test.each<[string, object | undefined, ...Given[]]>([
   ['does not go by a damaged backup', SINCE_BACKUP, withNewer({ verified: 'failed' })],
   ['does not go by a backup that may be another guest’s', SINCE_BACKUP, withNewer({ owner: 'unknown' })],
   ['has no time without a backup', { unsaved: [] }, noBackups],
+  ['then includes all of a disk that the guest has not got back', { unsaved: [OLD_DISK] }, noBackups, ssh({ lostGuest: asSecondDisk })],
+  ['is then unknown if the guest cannot be read', undefined, noBackups, unanswered('guestDetail')],
+  ['is then unknown if the guest is gone', undefined, destroyed, withLaterBackup],
   ['is unknown if the backup cannot be opened', undefined, unanswered('backupGuest')],
   ['is unknown if the backups cannot be listed', undefined, unanswered('backups')],
   ['is unknown if their storage is not active', undefined, noBackups, storage('backups', { active: false })],

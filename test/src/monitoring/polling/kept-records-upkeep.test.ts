@@ -7,8 +7,17 @@ import {
   releaseNumbersOfAway,
   updateKeptContents,
 } from '../../../../src/monitoring/polling/kept-records-upkeep.ts';
-import { contextOf, type Given, guest, scenarioWith, unanswered, underHa } from '../../../support/commands/scenario.ts';
-import { judgedKept, OLD_DISK, setAside } from '../../../support/commands/set-aside.ts';
+import {
+  around,
+  contextOf,
+  type Given,
+  guest,
+  scenarioWith,
+  ssh,
+  unanswered,
+  underHa,
+} from '../../../support/commands/scenario.ts';
+import { judgedKept, keeping, OLD_DISK, setAside } from '../../../support/commands/set-aside.ts';
 
 function storeWith(value: object = setAside()) {
   const written: unknown[] = [];
@@ -17,6 +26,11 @@ function storeWith(value: object = setAside()) {
     written,
     parts: { store: { writeRecord, keptRecord: async () => ({ value }) }, clock: { now: () => 0 } } as never,
   };
+}
+
+function sourcesWith(...given: Given[]) {
+  const context = contextOf(scenarioWith(...given));
+  return { ...context, reader: context.everything };
 }
 
 const PLAIN = { since: 5, unsaved: [] };
@@ -38,8 +52,7 @@ test.each<[string, Partial<JudgedKeptDisks>, object[], ...Given[]]>([
   ['nor while HA cannot be read', IGNORED, [], unanswered('haServices')],
 ])('%s', async (_, kept, expected, ...given) => {
   const { written, parts } = storeWith();
-  const context = contextOf(scenarioWith(...given));
-  await updateKeptContents([judgedKept(kept)], { ...context, reader: context.everything }, parts);
+  await updateKeptContents([judgedKept(kept)], sourcesWith(...given), parts);
   expect(written).toEqual(expected);
 });
 
@@ -71,15 +84,33 @@ test.each<[string, Partial<JudgedKeptDisks>, number, boolean]>([
   const written: unknown[] = [];
   const store = { keptRecord: async () => ({ at: 0 }), writeRecord: async ({ value }: KeptRecord) => void written.push(value) };
   const parts = { store, clock: { now: () => minutes * 60_000 } } as never;
-  await releaseNumbersOfAway([{ ...aside, run: 'r', writtenAt: 0 }], [judgedKept({ aside, ...kept })], parts);
+  await releaseNumbersOfAway([{ ...aside, run: 'r', writtenAt: 0 }], [judgedKept({ aside, ...kept })], sourcesWith(), parts);
   expect(written).toEqual(isReleased ? [setAside()] : []);
+});
+
+const keptAs = (config: object) =>
+  ssh({ lostGuest: async () => ({ kept: [{ digest: setAside().digest, config }] }) as never });
+
+// biome-ignore format: this is a table
+test.each<[string, object[], ...Given[]]>([
+  ['its number is free', [setAside()], keptAs({ rootfs: OLD_DISK })],
+  ['a disk that it now lacks is first recorded as an only copy', [{ unsaved: [OLD_DISK] }, setAside()], keptAs({ mp7: `${OLD_DISK},mp=/new,backup=1` })],
+  ['nothing is decided while it cannot be read', [], keptAs({ rootfs: OLD_DISK }), unanswered('guestDetail')],
+])('once root has restored a guest that was set aside without a backup, %s', async (_, expected, ...given) => {
+  const aside = setAside({ isNumberHeld: true });
+  const written: unknown[] = [];
+  const store = { keptRecord: async () => ({ at: 0 }), writeRecord: async ({ value }: KeptRecord) => void written.push(value) };
+  const parts = { store, clock: { now: () => 61 * 60_000 } } as never;
+  const sources = sourcesWith(around({ kept: keeping([aside], 0, { unsaved: [] }) }), ...given);
+  await releaseNumbersOfAway([{ ...aside, run: 'r', writtenAt: 0 }], [judgedKept({ aside })], sources, parts);
+  expect(written).toEqual(expected);
 });
 
 test('a number stays held if a run has written its record again meanwhile', async () => {
   const aside = setAside({ isNumberHeld: true });
   const { written, parts } = storeWith(aside);
   const gone = judgedKept({ aside, guest: undefined, volids: [] });
-  await releaseNumbersOfAway([{ ...aside, run: 'r', writtenAt: 5 }], [gone], parts);
+  await releaseNumbersOfAway([{ ...aside, run: 'r', writtenAt: 5 }], [gone], sourcesWith(), parts);
   expect(written).toEqual([]);
 });
 
