@@ -16,7 +16,7 @@ export interface GuestRun {
   /** The guest was out of sight, and has turned out to be still running. */
   readonly wasUnseen?: true;
   /** It is the first run since the guest was created or restored. */
-  readonly isFirst?: true;
+  isFirst?: true;
 }
 
 export interface NetworkMarks {

@@ -2,7 +2,7 @@ import type { DetectorWorld } from '../../../core/alerts/news.ts';
 import { DAY, MINUTE } from '../../../core/basics/time-units.ts';
 import { type BackupWindow, currentRun, type GuestHistory, type NetworkMarks } from '../../../core/twins/history.ts';
 import type { GuestRow } from '../../detection/resources.ts';
-import { type StartedTask, tasksListedSince } from '../../detection/task-rows.ts';
+import { type StartedTask, taskSucceededAt, tasksListedSince } from '../../detection/task-rows.ts';
 
 /** Writes down when each guest of a cluster ran, was restored and was backed up. Times are epoch seconds. */
 
@@ -107,6 +107,9 @@ export function loseSightOf(guest: GuestHistory, lastSeenAt: number): void {
 
 function markRestored(history: RecordedHistory, guest: GuestHistory, at: number): void {
   guest.restoredAt = at;
+  // A restore that starts its guest is known to have worked only after that start.
+  const next = guest.runs.find(({ seenAt }) => seenAt > at);
+  if (next && !next.wasUnseen) next.isFirst = true;
   delete guest.network;
   history.edition += 1;
 }
@@ -117,11 +120,13 @@ export function recordTasks(history: RecordedHistory, tasks: readonly StartedTas
     const listedSince = [...Map.groupBy(tasks, ({ node }) => node).values()].map(tasksListedSince);
     history.windowsSince = Math.min(history.since, Math.max(0, ...listedSince));
   }
-  for (const { type, id, starttime, endtime } of tasks) {
+  for (const task of tasks) {
+    const { type, id, starttime, endtime } = task;
     const vmid = Number(id) || undefined;
     if (type === 'vzdump') recordWindow(history, { from: starttime, until: endtime, vmid });
     const guest = vmid === undefined ? undefined : history.guests[vmid];
-    const isRestore = type === 'vzrestore' || type === 'qmrestore';
+    // A restore that fails has brought no newer data.
+    const isRestore = (type === 'vzrestore' || type === 'qmrestore') && taskSucceededAt(task) !== undefined;
     if (guest && isRestore && starttime > (guest.restoredAt ?? history.since)) markRestored(history, guest, starttime);
   }
 }

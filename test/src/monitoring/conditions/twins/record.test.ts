@@ -78,17 +78,34 @@ test('a host that is dead at the first look ran its guests until its last list',
   expect(beginHistory(900, 900, { guests }).guests[101]?.runs).toEqual([]);
 });
 
+const RESTORE = {
+  node: 'virt1',
+  type: 'vzrestore',
+  id: '101',
+  user: 'root@pam',
+  starttime: 1100,
+  endtime: 1200,
+  status: 'OK',
+};
+
+test.each([
+  ['has worked makes the next run a first one, also if that was seen before', {}, true],
+  ['has failed does not', { status: 'unable to restore CT 101' }, undefined],
+  ['still runs does not yet', { endtime: undefined, status: undefined }, undefined],
+])('a restore that %s', (_, more, isFirst) => {
+  const history = listed(since(900), stopped, since(2500), since(3500));
+  recordTasks(history, [{ ...RESTORE, ...more }]);
+  expect(history.guests[101]?.runs.map((run) => run.isFirst)).toEqual([true, isFirst, undefined]);
+});
+
 test('a restore forgets the MAC address, and a backup task is kept once, with its end', () => {
   const history = listed(since(900));
   recordNetwork(history, 101, plugged(), 1000);
   const task = { node: 'virt1', type: 'vzdump', id: '', user: 'root@pam', starttime: 1100 };
-  recordTasks(history, [task, { ...task, type: 'vzrestore', id: '101', starttime: 400 }]);
+  recordTasks(history, [task, { ...RESTORE, starttime: 400 }]);
   expect(history.guests[101]?.network).toBeDefined();
 
-  recordTasks(history, [
-    { ...task, endtime: 1200 },
-    { ...task, type: 'vzrestore', id: '101' },
-  ]);
+  recordTasks(history, [{ ...task, endtime: 1200 }, RESTORE]);
 
   expect(history).toMatchObject({ windowsSince: 0, backupWindows: [{ from: 1100, until: 1200 }] });
   expect([history.guests[101]?.restoredAt, history.guests[101]?.network]).toEqual([1100, undefined]);
