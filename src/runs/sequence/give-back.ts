@@ -64,14 +64,15 @@ export class GivingBack {
   async #whyInUse(member: MemberPlan): Promise<string | undefined> {
     const { cutOff, guestLookup, request } = this.#context;
     const place = newPlaceOf(member);
-    const mayHaveWaited = cutOff !== undefined || isRestored(member);
-    if (!place || !mayHaveWaited || this.#journal.row(startOf(member))?.sent) return undefined;
+    const ownStart = this.#journal.row(startOf(member));
+    const mayHaveWaited = cutOff !== undefined || (isRestored(member) && !ownStart?.sent);
+    if (!place || !mayHaveWaited) return undefined;
     const stays = `${guestLabel({ ...place, name: member.plan.target.name })} stays on ${place.node}`;
     const found = await unlessFailed(async () => ({
       start: await guestLookup.lastStart(place, request.startedAt ?? 0),
     }));
     if (!found) return `${stays}, since it could not be checked whether it has run there`;
-    return found.start === undefined ? undefined : `${stays}, since it has run there`;
+    return found.start === undefined || found.start === ownStart?.upid ? undefined : `${stays}, since it has run there`;
   }
 
   isGivenBack({ first, plan }: MemberPlan): boolean {

@@ -21,16 +21,23 @@ interface Later {
   readonly isNodeBack?: boolean;
   /** The task of a start on the new node. */
   readonly start?: string | Error;
+  /** The task of the run's own start, which has failed. */
+  readonly ownStart?: string;
 }
 
 /** The guest was taken over. Without a `restore`, it has a replica. */
 async function giveBack(
   restore: State | undefined,
   cutOff: string | undefined,
-  { isNodeBack = false, start }: Later = {},
+  { isNodeBack = false, start, ownStart }: Later = {},
 ) {
-  const request = requestOf(restore ? [TAKE_OVER, RESTORE] : [TAKE_OVER, startStep(CT)]);
+  const request = requestOf([
+    TAKE_OVER,
+    ...(restore ? [RESTORE] : []),
+    ...(!restore || ownStart ? [startStep(CT)] : []),
+  ]);
   const rows = [row(0, { name: TAKE_OVER.name }), ...(restore ? [row(1, { name: 'restore', state: restore })] : [])];
+  if (ownStart) rows.push(row(rows.length, { name: 'start', state: 'failed', ours: false, upid: ownStart }));
   const writer = { send: async () => ({}), probe: async () => sees('absent') };
   const sameGuest = { objectionToRepeatOrUndo: async () => undefined };
   const guestLookup = { lastStart: inTurn([start]) };
@@ -63,6 +70,9 @@ test.each<[string, State | undefined, string | undefined, Later, string]>([
   ['one that somebody has started meanwhile stays', 'done', AWAY, { isNodeBack: true, start: 'UPID' }, 'stays on ovh1, since it has run there'],
   ['also with a replica', undefined, AWAY, { isNodeBack: true, start: 'UPID' }, 'since it has run there'],
   ['also without an absence', 'done', undefined, { start: 'UPID' }, 'since it has run there'],
+  ['also if the run’s own start had failed before', 'done', AWAY, { isNodeBack: true, start: 'UPID', ownStart: 'OWN' }, 'since it has run there'],
+  ['the run’s own start does not count', 'done', AWAY, { isNodeBack: true, start: 'OWN', ownStart: 'OWN' }, ''],
+  ['one whose start has just failed is not looked at', 'done', undefined, { start: failed('silent'), ownStart: 'OWN' }, ''],
   ['one whose tasks cannot be read stays', 'done', AWAY, { isNodeBack: true, start: failed('silent') }, 'could not be checked'],
   ['one whose restore has failed cannot have run', 'failed', AWAY, { start: failed('silent') }, ''],
   ['a replica that was taken over seconds ago is not looked at', undefined, undefined, { start: failed('silent') }, ''],
