@@ -6,10 +6,13 @@ import { isGuestOf } from '../../../src/core/old-disks/read.ts';
 import { isSameVolume } from '../../../src/core/pve/volume-use.ts';
 import { readSetAside } from '../../../src/core/store/set-aside.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { findNewerData } from '../../replication/safeguards/newer-data.ts';
 
 /** After a recovery, the returned node has the changes that the guest has lost: on kept disks, or on an unrenewed replica. */
+
+type Sources = Pick<ReadContext, 'reader' | 'kept'>;
 
 export interface OldDisksOnNode {
   readonly node: string;
@@ -22,43 +25,50 @@ export interface OldDisksOnNode {
 /** Lists the other nodes that are up and have old disks of the guest. A node that is off is not asked. */
 export async function findOldDisksElsewhere(
   guest: Guest,
-  { reader, kept }: Pick<ReadContext, 'reader' | 'kept'>,
+  { reader, kept }: Sources,
 ): Promise<readonly OldDisksOnNode[]> {
   const others = (await reader.nodes()).filter(({ name, online }) => online && name !== guest.node);
   const isUp = (node: string) => others.some(({ name }) => name === node);
-  const records = (await readSetAside(kept, reader.name)).filter(({ vmid, node }) => vmid === guest.vmid && isUp(node));
   const [keptDisks, newer] = await Promise.all([
-    findKeptDisks(records, reader),
+    readKeptDisks(guest, isUp, { reader, kept }),
     attempt(() => findNewerData(guest, reader)),
   ]);
-  const isOwn = await Promise.all(keptDisks.map(({ aside }) => isGuestOf(aside, guest, reader)));
-  const ofRecords = keptDisks
-    .filter(({ volids }, index) => volids.length > 0 && isOwn[index])
-    .map(({ aside: { node, until }, volids }) => ({
-      node,
-      until,
-      has: (volid: string) => volids.some((one) => isSameVolume(one, volid)),
-    }));
   const ofJobs = (answerOf(newer) ?? [])
     .filter(({ node }) => isUp(node))
     // While the guest's own node is down, an ordinary replica has no known state either.
     .filter(({ job, sign }) => sign !== 'untold' || job.disabled)
     .map(({ node }) => ({ node, until: 0, has: () => true }));
-  return [...ofRecords, ...ofJobs];
+  return [...keptDisks.filter(({ isOwn }) => isOwn), ...ofJobs];
 }
 
 /** Refuses a volume that an earlier guest with this number has left on that node. Its files may be somebody else's. */
 export async function assertNotOfEarlierGuest(
   guest: Guest,
   { node, volid }: { readonly node: string; readonly volid: string },
-  { reader, kept }: Pick<ReadContext, 'reader' | 'kept'>,
+  sources: Sources,
 ): Promise<void> {
-  const records = (await readSetAside(kept, reader.name)).filter((one) => one.vmid === guest.vmid && one.node === node);
-  for (const { aside, volids } of await findKeptDisks(records, reader)) {
-    if (!volids.some((one) => isSameVolume(one, volid)) || (await isGuestOf(aside, guest, reader))) continue;
-    throwRefusal('conflict', {
-      why: `On ${node}, ${volid} is the old disk of an earlier guest with the number ${guest.vmid}`,
-      next: cardText`choose a version of this guest: ${commandText('file versions', { vmid: guest.vmid })}`,
-    });
-  }
+  const keptDisks = await readKeptDisks(guest, (name) => name === node, sources);
+  if (keptDisks.every(({ has, isOwn }) => isOwn || !has(volid))) return;
+  throwRefusal('conflict', {
+    why: `On ${node}, ${volid} is the old disk of an earlier guest with the number ${guest.vmid}`,
+    next: cardText`choose a version of this guest: ${commandText('file versions', { vmid: guest.vmid })}`,
+  });
+}
+
+/** Lists what these nodes keep under the guest's number. An earlier guest with that number may have left it. */
+async function readKeptDisks(guest: Guest, isAsked: (node: string) => boolean, { reader, kept }: Sources) {
+  const all = await readSetAside(kept, reader.name);
+  const found = await findKeptDisks(
+    all.filter(({ vmid, node }) => vmid === guest.vmid && isAsked(node)),
+    reader,
+  );
+  return mapWithLimit(
+    found.filter(({ volids }) => volids.length > 0),
+    async ({ aside, volids }) => ({
+      node: aside.node,
+      until: aside.until,
+      has: (volid: string) => volids.some((one) => isSameVolume(one, volid)),
+      isOwn: await isGuestOf(aside, guest, reader),
+    }),
+  );
 }
