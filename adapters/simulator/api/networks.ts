@@ -1,3 +1,5 @@
+import { vlansOfTrunks } from '../../../src/core/network/network-cards.ts';
+import { hasNewestRules } from '../cluster/versions.ts';
 import {
   type ApiRoute,
   type ApiRow,
@@ -18,14 +20,17 @@ const aclPathOf = ({ state }: RouteCall, bridge: string): string =>
 export const maySeeBridge = (call: RouteCall, bridge: string): boolean =>
   ['SDN.Audit', 'SDN.Use'].some((privilege) => hasPrivilege(call, aclPathOf(call, bridge), privilege));
 
-/** Checks the right to use the bridge, and the VLAN if there is one, that the line of a network card names. */
+/** Checks the right to use the bridge, or its VLANs, that the line of a network card names. */
 export function requireBridgeUse(call: RouteCall, card: string): void {
   const bridge = propertyValue(card, 'bridge');
   if (bridge === undefined) return;
-  const tag = propertyValue(card, 'tag');
-  let path = aclPathOf(call, bridge);
-  if (tag !== undefined) path += `/${tag}`;
-  requirePrivileges(call, path, 'SDN.Use');
+  const trunks = vlansOfTrunks(propertyValue(card, 'trunks'));
+  // Untagged frames of a trunk go to VLAN 1.
+  const untagged = trunks.length > 0 && hasNewestRules(call.world, call.node) ? '1' : [];
+  const vlans = [trunks, propertyValue(card, 'tag') ?? untagged].flat();
+  const path = aclPathOf(call, bridge);
+  if (vlans.length === 0) requirePrivileges(call, path, 'SDN.Use');
+  for (const vlan of vlans) requirePrivileges(call, `${path}/${vlan}`, 'SDN.Use');
 }
 
 /** The vnets as the list of a node's interfaces shows them, which is without their zone. */

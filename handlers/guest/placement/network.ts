@@ -1,5 +1,6 @@
 import { cachePerObject } from '../../../src/core/basics/cache-per-object.ts';
 import type { NetworkCard } from '../../../src/core/cluster/cluster.ts';
+import { vlansOfTrunks } from '../../../src/core/network/network-cards.ts';
 import { aclGranteeOptions, hasPrivilegeOnPath, type TokenPrivileges } from '../../../src/core/pve/token-privileges.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import type { ArrivingGuest } from './arrival.ts';
@@ -70,7 +71,7 @@ export function checkNetworkRights(
     const bridgePath = `${zone}/${bridge}`;
     // What is listed without the right to audit it is listed for the right to use it, in a zone that we cannot see.
     if (listed.includes(bridge) && !hasPrivilegeOnPath(rights, bridgePath, 'SDN.Audit')) return [];
-    const vlans = [...vlansOf(trunks)];
+    const vlans = [...vlansOfTrunks(trunks)];
     if (tag !== undefined) vlans.unshift(tag);
     const paths = vlans.map((vlan) => `${bridgePath}/${vlan}`);
     if (paths.length === 0) paths.push(bridgePath);
@@ -81,15 +82,5 @@ export function checkNetworkRights(
       `The bot's token may not connect guests to ${bridge}: it lacks SDN.Use on ${lacking}`,
       cardText`an admin runs on a node: ${asCode(`pveum acl modify ${bridgePath} --roles PVESDNUser ${aclGranteeOptions(networkRights.tokenId)}`)}`,
     );
-  });
-}
-
-const LAST_VLAN = 4094;
-
-/** Trunks are written as `10;20-29`. */
-function vlansOf(trunks: string | undefined): readonly number[] {
-  return (trunks?.split(';') ?? []).flatMap((range) => {
-    const [first = 0, last = first] = range.split('-').map(Number);
-    return Array.from({ length: Math.min(last, LAST_VLAN) - first + 1 }, (_, offset) => first + offset);
   });
 }

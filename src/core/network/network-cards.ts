@@ -16,3 +16,13 @@ export const addressesOfCard = ({ ip, ip6 }: NetworkCard): readonly string[] => 
 
 export const gatewaysOfCard = ({ gateway, gateway6 }: NetworkCard): readonly string[] =>
   normalizeAddresses([gateway, gateway6]);
+
+const LAST_VLAN = 4094;
+
+/** Trunks are written as `10;20-29`. */
+export function vlansOfTrunks(trunks: string | undefined): readonly number[] {
+  return (trunks?.split(';') ?? []).flatMap((range) => {
+    const [first = 0, last = first] = range.split('-').map(Number);
+    return Array.from({ length: Math.min(last, LAST_VLAN) - first + 1 }, (_, offset) => first + offset);
+  });
+}
