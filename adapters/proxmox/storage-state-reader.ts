@@ -116,7 +116,7 @@ export class StorageStateReader extends CachingReader {
         const { id, active } = storage;
         if (!active) return { ...storage, why: `Storage ${id} is not active on ${node}` };
         try {
-          return { id, rows: await this.listIfAllowed(node, id, readOf(id)) };
+          return { id, rows: await this.list(node, id, readOf(id)) };
         } catch (error) {
           if (!(error instanceof Failed)) throw error;
           return { ...storage, why: error.why };

@@ -35,3 +35,11 @@ test.each<[string, object, string[]]>([
   });
   expect(await reader.failedThinPools('ovh1')).toEqual(failed);
 });
+
+test('a storage that refuses its list of backups is unread, and not empty', async () => {
+  const world = await openCluster('9.3');
+  const refusal = { kind: 'answer', status: 403, reason: 'Permission check failed' } as const;
+  world.sim.onRequest({ method: 'GET', path: /storage\/backups\/content/, times: 9 }, refusal);
+  const { unread } = await world.connect().reader().backups({ vmid: 103, node: 'ovh1' });
+  expect(unread).toMatchObject([{ id: 'backups', why: expect.stringContaining('Permission') }]);
+});
