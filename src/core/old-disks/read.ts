@@ -1,6 +1,7 @@
 import { isOwnBackup } from '../backups/backup-owner.ts';
 import { isIntactBackup } from '../backups/usable-backups.ts';
 import type { Backup, ClusterReader, Guest, Volume } from '../cluster/cluster.ts';
+import { hasDestroyedGuest } from '../cluster/tasks.ts';
 import { unlessFailed } from '../failure.ts';
 import type { LostGuest, NodeReader } from '../node-program/nodes.ts';
 import { parseGuestSetup } from '../pve/guest-config.ts';
@@ -69,9 +70,20 @@ export async function judgeKeptDisksOf(
 /** The guest may have been destroyed since, and another may have got its number. */
 export async function isGuestOf(aside: SetAside, guest: Guest, reader: ClusterReader): Promise<boolean> {
   if (aside.type !== guest.type) return false;
-  if (isGuestOfRecord(aside, guest)) return true;
-  const detail = await unlessFailed(() => reader.guestDetail(guest));
-  return !detail || isGuestOfRecord(aside, detail);
+  const detail = guest.status === 'unknown' ? undefined : await unlessFailed(() => reader.guestDetail(guest));
+  if (!detail) return true;
+  if (!isGuestOfRecord(aside, detail)) return false;
+  if (aside.mac !== undefined && aside.mac === detail.mac) return true;
+  // The name alone fits after a new network card, and also after a rebuild.
+  return !(await mayHaveBeenDestroyed(aside, reader));
+}
+
+async function mayHaveBeenDestroyed({ vmid, until }: SetAside, reader: ClusterReader): Promise<boolean> {
+  const online = (await reader.nodes()).filter((node) => node.online);
+  const lists = await mapWithLimit(online, ({ name }) =>
+    unlessFailed(() => reader.tasks(name, { since: Math.floor(until), vmid })),
+  );
+  return lists.some((list) => !list || list.tasks.some(hasDestroyedGuest));
 }
 
 async function findOtherCopy(
@@ -95,7 +107,9 @@ export async function readLastBackup(
 ): Promise<Backup | 'none' | 'unknown'> {
   const listing = await unlessFailed(() => reader.backups(place));
   if (!listing) return 'unknown';
-  const usable = listing.found.filter((backup) => isIntactBackup(backup) && backup.owner !== 'another-cluster');
+  // Once a guest has moved to another cluster, its notes there fit the backups that it has made here.
+  const mayBeOurs = ({ owner, twin }: Backup) => owner !== 'another-cluster' || twin?.maker === 'here';
+  const usable = listing.found.filter((backup) => isIntactBackup(backup) && mayBeOurs(backup));
   const [newest] = usable.toSorted((a, b) => b.at - a.at);
   if (newest) return newest;
   return listing.unread.length > 0 ? 'unknown' : 'none';

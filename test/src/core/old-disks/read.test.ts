@@ -40,6 +40,7 @@ function judge(...given: Given[]) {
 
 const destroyed = world({ guests: [] });
 const noBackups = world({ backups: [] });
+const afterDestroy = (exit: string) => world({ tasks: [{ type: 'vzdestroy', id: '103', exit } as never] });
 const stranger = guest(103, { name: 'other', mac: 'BC:24:11:00:09:09' });
 
 // biome-ignore format: this is a table
@@ -48,6 +49,10 @@ test.each<[string, string, boolean, ...Given[]]>([
   ['its guest is hidden from the asker', 'last-hours', true, noBackups, hidden(103)],
   ['its guest was renamed', 'last-hours', true, guest(103, { name: 'other' })],
   ['its guest has another MAC address', 'last-hours', true, guest(103, { mac: 'BC:24:11:00:09:09' })],
+  ['its guest was rebuilt under its name', 'unknown', false, guest(103, { mac: 'BC:24:11:00:09:09' }), afterDestroy('OK')],
+  ['its guest has another MAC address, and a destroy has failed', 'last-hours', true, guest(103, { mac: 'BC:24:11:00:09:09' }), afterDestroy('CT is locked')],
+  ['only the name fits, and the tasks cannot be read', 'unknown', false, guest(103, { mac: 'BC:24:11:00:09:09' }), unanswered('tasks')],
+  ['its guest was destroyed and restored', 'last-hours', true, guest(103, { mac: ASIDE.mac }), afterDestroy('OK')],
   ['a guest of another name cannot be read', 'last-hours', true, stranger, unanswered('guestDetail')],
   ['another guest has its number, and backups under it', 'unknown', false, stranger],
   ['a VM that cannot be read has its number', 'unknown', false, guest(103, { type: 'qemu' }), unanswered('guestDetail')],
@@ -101,11 +106,15 @@ test.each<[string, object | undefined, ...Given[]]>([
   expect([found?.contents, found?.isRecorded]).toEqual([contents, false]);
 });
 
+const MOVED = { owner: 'another-cluster', twin: { maker: 'here', data: 'current' } } as const;
+
 // biome-ignore format: this is a table
 test.each<[string, unknown, ...Given[]]>([
   ['is the newest', backup(103, 7), withNewer({})],
   ['is not a damaged one', BEFORE, withNewer({ verified: 'failed' })],
   ['is not another cluster’s', BEFORE, withNewer({ owner: 'another-cluster' })],
+  ['may be one that the guest made here before it moved there', { ...backup(103, 7), ...MOVED }, withNewer(MOVED)],
+  ['is not one that it has made there', BEFORE, withNewer({ ...MOVED, twin: { maker: 'there', data: 'current' } })],
   ['is none if all storages list none', 'none', noBackups],
   ['is unknown if a storage is not active', 'unknown', noBackups, storage('backups', { active: false })],
   ['is unknown if the node does not answer', 'unknown', unanswered('backups')],
