@@ -111,7 +111,7 @@ export async function openTimedSite(world: WorldSpec, stages: typeof STAGE_SECON
   // Limits for the network run on the system's clock, and the network is simulated here.
   Object.assign(systemClock, { wait: time.wait });
   delayCalls(time);
-  allowDirectReads(true);
+  allowDirectReads('all');
   const ssh = { programSha256: nodeProgramSha256() };
   const simulator = await startSimulator({ speed: 1, clock: time, world, ssh });
   for (const ugid of ['bascule@pve', 'bascule@pve!operate']) simulator.grant(ugid, '/vms', 'PVEVMAdmin');

@@ -1,7 +1,8 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { connectProxmox, type ProxmoxOptions } from '../../../adapters/proxmox/index.ts';
-import { DEFAULT_PVE, ManualClock, startSimulator } from '../../../adapters/simulator/index.ts';
+import { DEFAULT_PVE, demoWorld, ManualClock, startSimulator } from '../../../adapters/simulator/index.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { connectDirectly } from './direct-reads.ts';
 
@@ -87,3 +88,38 @@ describe.each(['directly', 'on the wire'])('reads that are made %s', (way) => {
     expect(simulator.requests).toHaveLength(1);
   });
 });
+
+test.each(['all', 'of-agents'] as const)(
+  'with direct reads %s, no leap of the clock carries a question to an agent into a freeze',
+  async (extent) => {
+    const clock = new ManualClock(Date.now());
+    const replication = [{ id: '200-0', target: 'ovh1', schedule: '*/15' }];
+    const simulator = await startSimulator({ speed: 0, clock, world: { ...demoWorld(), replication } });
+    simulator.world.guest(200)!.config.agent = 1;
+    const states = simulator.world.node('ovh4').replication;
+    const lastSync = Math.floor(clock.now() / 1000);
+    const idle = { lastSync, lastTry: lastSync, lastNode: 'ovh4', failCount: 0, log: [] };
+    states.set('200-0', idle);
+    // The bot reads the VM's config, and then its clock, just before it asks. The job begins one turn later.
+    function now() {
+      if (simulator.requests.some(({ path }) => path.endsWith('/200/config')))
+        void nextTurn().then(() => states.set('200-0', { ...idle, runningSince: clock.now() }));
+      return clock.now();
+    }
+    const options = {
+      name: 'off',
+      urls: [simulator.url('ovh1')],
+      token: simulator.token('bascule@pve!operate'),
+      tls: { fingerprints: [simulator.fingerprint] },
+      clock: { now, wait: async () => undefined },
+    };
+    const cluster = connectDirectly([simulator], options, undefined, extent);
+    onTestFinished(async () => {
+      await cluster.close();
+      await simulator.close();
+    });
+
+    expect(await cluster.observe('/nodes/ovh4/qemu/200/agent/get-fsinfo')).toMatchObject({ status: 200 });
+    expect(simulator.world.harms.take()).toEqual([]);
+  },
+);

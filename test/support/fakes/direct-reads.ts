@@ -13,28 +13,42 @@ import { lineTimerFor } from './timed-line.ts';
 
 type Watch = (read: Promise<void>) => unknown;
 
-let isAllowed = false;
+type Extent = 'all' | 'of-agents' | 'none';
+
+let allowed: Extent = 'none';
 
 /** `setup/direct-reads.ts` decides this for each file of tests. */
-export function allowDirectReads(allowed: boolean): void {
-  isAllowed = allowed;
+export function allowDirectReads(extent: Extent): void {
+  allowed = extent;
 }
+
+/**
+ * The bot asks a guest agent only if no freeze is near. A test's clock may leap by hours at any turn, so such a question
+ * must arrive in the turn in which it was sent.
+ */
+const asksAgent = ({ path }: Dispatcher.DispatchOptions): boolean => /\/qemu\/\d+\/agent\//.test(path);
 
 /** Returns `connectProxmox` for the bot of a world. `watch` is given each read until it is answered or on the wire. */
 export function connectorFor(simulators: readonly Simulator[], watch?: Watch): typeof connectProxmox {
-  const isDirect = isAllowed;
+  const extent = allowed;
   return (given) => {
     const simulator = simulators.find((one) => given.urls.some((url) => one.listenerAt(url)));
     const options = { ...given, lineTimer: simulator && lineTimerFor(simulator, watch) };
-    return isDirect ? connectDirectly(simulators, options, watch) : connectProxmox(options);
+    return extent === 'none' ? connectProxmox(options) : connectDirectly(simulators, options, watch, extent);
   };
 }
 
-export function connectDirectly(simulators: readonly Simulator[], options: ProxmoxOptions, watch?: Watch) {
+export function connectDirectly(
+  simulators: readonly Simulator[],
+  options: ProxmoxOptions,
+  watch?: Watch,
+  extent: Extent = 'all',
+) {
   const reads = new DirectReads(simulators, options);
   const connection = connectProxmox({
     ...options,
     interceptReads: (wire) => (call, handler) => {
+      if (extent !== 'all' && !asksAgent(call)) return wire(call, handler);
       const read = reads.dispatch(call, handler, wire);
       watch?.(read);
       return true;
@@ -60,7 +74,7 @@ class DirectReads {
 
   async dispatch(call: Dispatcher.DispatchOptions, handler: Dispatcher.DispatchHandler, wire: Dispatcher['dispatch']) {
     // As on the wire, other work goes on before the request arrives.
-    await nextTurn();
+    if (!asksAgent(call)) await nextTurn();
     const outcome = this.#begin(call);
     if (!outcome) return void wire(call, handler);
     const timeoutMs = call.headersTimeout ?? this.#options.timings?.read ?? DEFAULT_PROXMOX_TIMEOUTS.read;

@@ -6,4 +6,5 @@ import { IS_FULL_RUN } from './extent.ts';
 const ON_THE_WIRE = ['adapters', 'contract'].map((folder) => new URL(`../../${folder}/`, import.meta.url).pathname);
 
 const isOnTheWire = ON_THE_WIRE.some((folder) => expect.getState().testPath!.startsWith(folder));
-allowDirectReads(!isOnTheWire && !IS_FULL_RUN && process.env['BASCULE_WIRE'] !== '1');
+if (isOnTheWire) allowDirectReads('none');
+else allowDirectReads(IS_FULL_RUN || process.env['BASCULE_WIRE'] === '1' ? 'of-agents' : 'all');
