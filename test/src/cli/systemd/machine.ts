@@ -31,6 +31,8 @@ export async function openMachine() {
   const env = standInForSystemd(root);
   for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value);
   vi.stubEnv('INVOCATION_ID', undefined);
+  // In a container, the tests themselves may be children of process 1.
+  vi.spyOn(process, 'ppid', 'get').mockReturnValue(2);
   vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   // What outlives a timed-out test loses its stand-ins, and would find the machine's own useradd and systemctl.
   const assertStandIns = () => expect(process.env['BASCULE_ROOT'], 'the test has ended').toBe(root);
