@@ -70,7 +70,7 @@ export async function judgeKeptDisksOf(
 /** The guest may have been destroyed since, and another may have got its number. */
 export async function isGuestOf(aside: SetAside, guest: Guest, reader: ClusterReader): Promise<boolean> {
   if (aside.type !== guest.type) return false;
-  const detail = guest.status === 'unknown' ? undefined : await unlessFailed(() => reader.guestDetail(guest));
+  const detail = guest.status === 'unknown' ? undefined : await unlessFailed(() => reader.guestDetailFromConfig(guest));
   if (!detail) return true;
   if (!isGuestOfRecord(aside, detail)) return false;
   if (aside.mac !== undefined && aside.mac === detail.mac) return true;
