@@ -33,6 +33,7 @@ export const stated = {
   haStart: stateHaStart,
   haMoveBack: stateHaMoveBack,
   loss: stateLoss,
+  lossIfOff: stateLossIfOff,
   downtime: stateDowntime,
   eventTime: stateEventTime,
   uptime: stateUptime,
@@ -139,23 +140,27 @@ interface LossPhrasing {
   readonly isForecast?: boolean;
   /** Names the shared storage to which a guest without a loss was writing. */
   readonly sharedOn?: string;
-  /** For a picture, which explains the case of a node that was only cut off in a note. */
+  /** For a picture. */
   readonly isShort?: boolean;
 }
 
 /** Writes `lost up to 3 min 46 s of changes`. Of several claims, it names the worst. */
 function stateLoss(claims: readonly LossClaim[], { isForecast, sharedOn, isShort }: LossPhrasing = {}): CardClaim {
   const worst = Math.max(...claims.map(({ atMost }) => atMost));
-  const ifCutOff = formatUpperBound(worst);
-  const ifOff = formatUpperBound(Math.max(...claims.map((claim) => claim.ifOff ?? claim.atMost)));
   if (worst === 0 && !isForecast) {
     if (isShort) return claimed('no saved data lost', ...claims);
     return claimed(sharedOn ? `lost only what was not yet written to ${sharedOn}` : 'lost no changes', ...claims);
   }
-  const amount = `${isForecast ? 'would lose' : 'lost'} up to ${ifOff}`;
-  if (isShort) return claimed(amount, ...claims);
-  const more = ifCutOff === ifOff ? '' : ` (${ifCutOff} if its node was only cut off)`;
-  return claimed(`${amount} of changes${more}`, ...claims);
+  const amount = `${isForecast ? 'would lose' : 'lost'} up to ${formatUpperBound(worst)}`;
+  return claimed(isShort ? amount : `${amount} of changes`, ...claims);
+}
+
+/** Writes the smaller loss that holds if the node was off rather than cut off. It is undefined if that reads the same. */
+function stateLossIfOff(claims: readonly LossClaim[]): CardClaim | undefined {
+  if (claims.length === 0) return undefined;
+  const worst = formatUpperBound(Math.max(...claims.map(({ atMost }) => atMost)));
+  const ifOff = formatUpperBound(Math.max(...claims.map((claim) => claim.ifOff ?? claim.atMost)));
+  return ifOff === worst ? undefined : claimed(`lost up to ${ifOff}`, ...claims);
 }
 
 const DOWNTIME_WORDS = { sentence: 'was down at most', picture: 'down up to' };

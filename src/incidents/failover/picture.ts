@@ -72,7 +72,7 @@ function cutOffNote(moves: readonly FailoverNews[]): string | undefined {
   const more = Math.max(
     ...moves.map(({ dataLoss: loss }) => (loss?.seconds && loss.ifCutOff ? loss.ifCutOff - loss.seconds[1] : 0)),
   );
-  return more > 0 ? `If the node was only cut off, up to ${formatUpperBound(more)} more was lost.` : undefined;
+  return more > 0 ? `If the node was off at once, less was lost: by up to ${formatUpperBound(more)}.` : undefined;
 }
 
 /** The guests that nobody started elsewhere wait for their node. Whether and when each ran again after that is not known. */

@@ -92,14 +92,17 @@ const ROWS: Record<keyof typeof stated, readonly Row[]> = {
   loss: [
     loss('lost up to 3 min 46 s of changes', [{ atMost: 226 }]),
     loss('lost up to 1 h 1 min of changes', [{ atMost: 3601 }]),
-    loss('lost up to 3 min 46 s of changes (5 min if its node was only cut off)', [{ atMost: 300, ifOff: 226 }]),
-    loss('lost up to 4 min of changes (5 min if its node was only cut off)', [{ atMost: 240 }, { atMost: 300, ifOff: 226 }]),
+    loss('lost up to 5 min of changes', [{ atMost: 300, ifOff: 226 }]),
+    loss('lost up to 5 min of changes', [{ atMost: 240 }, { atMost: 300, ifOff: 226 }]),
     loss('lost up to 1 min of changes', [{ atMost: 0 }, { atMost: 60 }], { sharedOn: 'ceph' }),
     loss('would lose up to 1 min of changes', [{ atMost: 60 }], { isForecast: true }),
     loss('lost no changes', [{ atMost: 0 }]),
     loss('lost only what was not yet written to ceph', [{ atMost: 0 }], { sharedOn: 'ceph' }),
-    loss('lost up to 3 min 46 s', [{ atMost: 300, ifOff: 226 }], { isShort: true }),
+    loss('lost up to 5 min', [{ atMost: 300, ifOff: 226 }], { isShort: true }),
     loss('no saved data lost', [{ atMost: 0 }], { isShort: true }),
+  ],
+  lossIfOff: [
+    one('lost up to 3 min 46 s', { kind: 'loss', vmid, atMost: 300, ifOff: 226 }, (claim) => stated.lossIfOff([claim]) ?? ''),
   ],
   downtime: [
     one('was down at most 1 h 1 min', downtime, stated.downtime),

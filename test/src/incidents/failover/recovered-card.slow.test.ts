@@ -36,9 +36,7 @@ test('the card of a failed node starts a guest elsewhere, and tells after its re
   await world.simulator.plug('ovh2');
   await goesOn(world, 60);
   const back = await world.oscar.reads('ovh2 is back, replication of 104 mongodb is DISABLED', 'Open from');
-  expect(back).toMatch(
-    /104 mongodb was started on ovh1 from its copy of .*: lost up to .* of changes \(.* cut off\)\./,
-  );
+  expect(back).toMatch(/104 mongodb was started on ovh1 from its copy of .*: lost up to .* of changes\./);
   expect(back).toContain('ovh2 does not start it again');
   await world.oscar.reads('Left to do after the outage of ovh2', 'node return node:ovh2');
   expect(world.guest(104)).toMatchObject({ node: 'ovh1', running: true });

@@ -35,7 +35,7 @@ test('with disks of several kinds, the data loss is given for each', () => {
   });
   expect(loss.seconds![0]).toBeGreaterThan(200);
   expect(cardTextAsString(describeDataLoss(103, loss))).toBe(
-    'rootfs lost up to 4 min 17 s of changes (5 min 27 s if its node was only cut off); mp0 on shared storage nfs; mp1 on shared folder',
+    'rootfs lost up to 5 min 27 s of changes; mp0 on shared storage nfs; mp1 on shared folder',
   );
   const left = failoverWith({
     rootfs: 'local-zfs:subvol-103-disk-0',
@@ -44,7 +44,7 @@ test('with disks of several kinds, the data loss is given for each', () => {
   expect(left.loss.seconds).toBeNull();
   expect(left.loss.basis).toBe('rootfs: replication job 103-0 -> ovh3; mp0: no replica on ovh3');
   expect(cardTextAsString(describeDataLoss(103, left.loss))).toBe(
-    'rootfs lost up to 4 min 17 s of changes (5 min 27 s if its node was only cut off); mp0 data loss unknown (no replica on ovh3)',
+    'rootfs lost up to 5 min 27 s of changes; mp0 data loss unknown (no replica on ovh3)',
   );
 });
 
@@ -86,7 +86,7 @@ test('a loss of hours is rounded up', () => {
 test('a guest that HA restarts on its kept disks has lost what it wrote since the first outage', () => {
   const outage = afterFailover().sets(DISABLED).rejoins().minutes(5).failsOver('ovh3', 'ovh2');
   // Eleven minutes lie between the two failures, and a node fails within 10 s of its last sign of life.
-  expect(outage.card('node/ovh3').text).toContain('103 shop lost up to 11 min 10 s of changes');
+  expect(outage.card('node/ovh3').text).toContain('103 shop lost up to 12 min 20 s of changes');
 });
 
 describe('a replication that was due between the last look at it and the death of its node', () => {
@@ -109,7 +109,7 @@ describe('a replication that was due between the last look at it and the death o
     ['ran already', { pid: 4711, last_try: T0 - 5, next_sync: T0 + 300 }],
   ])('may have saved what the known replica lacks: it %s', (_, row) => {
     expect(lossOf(row)).toMatchObject({ lastSync: T0 - 260, orNewer: true, seconds: [0, 317] });
-    expect(lossOf(row).text).toContain('Lost up to 5 min 17 s of changes');
+    expect(lossOf(row).text).toContain('Lost up to 6 min 27 s of changes');
   });
 
   test.each([

@@ -15,7 +15,7 @@ test('a guest is down until its start task ends, and its node was fenced before 
   failOver(line, 175);
   const failover = lastOfKind(told(line.until(300).observations), 'ha-failover');
   expect(failover).toMatchObject({ endedAt: T0 + 195, facts: { downtime: 148, fencedAt: T0 + 175 } });
-  expect(failover.text).toContain('Lost up to 4 min 17 s of changes (5 min 27 s if its node was only cut off).');
+  expect(failover.text).toContain('Lost up to 5 min 27 s of changes.');
   expect(claimsOf(failover)).toEqual([
     { kind: 'downtime', vmid: 103, seconds: 148, is: 'at-most' },
     { kind: 'loss', vmid: 103, atMost: 327, ifOff: 257 },
