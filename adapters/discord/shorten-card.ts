@@ -30,7 +30,8 @@ export function embedSection<T>(
 const FENCE_OPEN = '```\n';
 const FENCE_CLOSE = '\n```';
 const SEPARATOR = '\n';
-export const CODE_LINE_MAX = 1000;
+/** A page of Details holds no longer line, so none of those is cut. */
+export const CODE_LINE_MAX = 2500;
 /** More parts than this would each get too little room to say anything. */
 const SECTIONS_MAX = 16;
 

@@ -1,7 +1,7 @@
 import type { types } from '@slack/bolt';
 import type { Card, CardFact, CardProgress, CardText } from '../../src/core/chat/card.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
-import { moreItemsNote, visibleLine } from '../../src/core/text/untrusted.ts';
+import { moreItemsNote, visibleBlock, visibleLine } from '../../src/core/text/untrusted.ts';
 import { LINE_MAX } from './limits.ts';
 import { elementLength, lineElements, textElements } from './rich-text.ts';
 import { tableElements } from './table.ts';
@@ -109,8 +109,9 @@ function codePart(code: readonly string[], share: number): RichElement[] {
   const blocks = code.filter((block) => block.trim() !== '');
   const elements: RichElement[] = [];
   let left = share - 40;
+  const doAllFit = blocks.map(visibleBlock).join('').length <= left;
   for (const [index, block] of blocks.entries()) {
-    const room = Math.floor(left / Math.min(blocks.length - index, 4));
+    const room = doAllFit ? share : Math.floor(left / Math.min(blocks.length - index, 4));
     if (room < 80) {
       elements.push(section({ type: 'text', text: `${moreItemsNote(blocks.length - index, 'block')}\n` }));
       break;

@@ -2,6 +2,7 @@ import type { Card, CardText } from '../core/chat/card.ts';
 import type { Command } from '../core/commands/command.ts';
 import { takesSetTime } from '../core/commands/command.ts';
 import { cardTextAsString } from '../core/text/card-text.ts';
+import { isBlock } from '../core/text/folded.ts';
 import { splitAtQuotes } from '../core/text/parts.ts';
 
 /**
@@ -49,7 +50,7 @@ export function withOptionInCommands<C extends Card>(
     if (typeof text === 'string') return inWords(text);
     return text.map((part) => {
       if (typeof part === 'string') return inWords(part);
-      return 'says' in part && !('isQuoted' in part) ? { ...part, says: inWords(part.says) } : part;
+      return 'says' in part && !('isQuoted' in part) && !isBlock(part) ? { ...part, says: inWords(part.says) } : part;
     });
   };
   const { details, facts, footer, hints, lines } = card;

@@ -3,8 +3,8 @@ import type { ChangedGuest } from '../core/changes/change.ts';
 import type { PolicyVerdict, RefusedPart } from '../core/people/policy.ts';
 import type { Plan, PlanTarget } from '../core/plans/plan.ts';
 import { cardTextAsString } from '../core/text/card-text.ts';
+import { inPieces } from '../core/text/folded.ts';
 import { nameGuests, numberGuests } from '../core/text/say-once.ts';
-import { inPieces } from './cards/plan-layout.ts';
 
 const MAX_DANGERS = 4;
 /** Beyond this length, refused guests go by their numbers, so that all fit on the card. */

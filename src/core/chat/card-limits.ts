@@ -6,7 +6,9 @@ export const LONGEST_CARD_LINE = 600;
  * ends at a comma or a full stop where it can, so that the number and the name of a guest stay together.
  */
 export const LINE_PIECE = /\S.{0,479}(?:$|(?<=[,;.])(?=\s))|\S.{0,479}(?=\s)|\S{480}/gsu;
-/** This counts all details together. */
+/** Details has pages, and holds this many lines and blocks. */
+export const MOST_DETAILS = 500;
+/** This counts all details together, where they are small print. */
 export const LONGEST_CARD_DETAILS = 1500;
 
 export const lengthOfLines = (lines: readonly string[]): number =>

@@ -91,6 +91,8 @@ export type CardName =
   | CardClaim
   | CardStepLabel
   | CardCode
+  | CardBlock
+  | CardDetailsMark
   | CardUntyped;
 
 interface CardWords {
@@ -130,6 +132,16 @@ export interface CardCommand extends CardGuests, Pick<CommandOffer, 'command' | 
 export interface CardCode extends CardWords {
   readonly isCode: true;
 }
+
+/** Lines for a shell, which stand in Details as one block. */
+export interface CardBlock extends CardCode, CardGuests {
+  readonly isBlock: true;
+  /** It is root's way to take the card's next step. */
+  readonly isNextStep?: true;
+}
+
+/** It has no words, and moves its line to Details when the card leaves the bot. */
+type CardDetailsMark = CardWords & { readonly isInDetails: true };
 
 /** Words that were stored or received as a string, so that the commands in them have to be guessed. */
 export interface CardUntyped extends CardWords {
@@ -189,6 +201,8 @@ export interface Advice {
   readonly further?: readonly CardText[];
   /** Lines to type in a shell. */
   readonly shell?: readonly CardText[];
+  /** The bot has a way of its own, so `shell` stands in Details, as one block for each guest that it names. */
+  readonly isShellInDetails?: true;
 }
 
 /** A time, which each platform shows in the reader's own zone where it can. */
@@ -316,6 +330,7 @@ export const offersAction = ({ actions = [] }: Card): boolean => actions.some(({
 /** A button that starts a command. */
 export interface CommandOffer {
   readonly label: string;
+  /** Whoever writes the next step marks its button as `primary`, unless it deletes data or takes a running guest back. */
   readonly style?: 'primary' | 'danger';
   readonly isInDetails?: true;
   readonly command: string;

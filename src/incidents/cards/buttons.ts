@@ -48,7 +48,7 @@ export function incidentOffers(
       (offer) => !lost.some(({ command }) => command === offer.command) && (!judge || judge(offer) === 'stands'),
     );
     const afterwards = [...outageLogOffers(incident), ...expectedOffers(incident)];
-    return withProminentNextStep([...lost, ...movesHome, ...afterwards].filter(isAvailable));
+    return [...lost, ...movesHome, ...afterwards].filter(isAvailable);
   }
 
   const { id, acknowledged, snoozed } = incident;
@@ -77,7 +77,7 @@ export function incidentOffers(
   const isSnoozed = snoozed && snoozed.until > scene.now;
   if (!isSnoozed && !kindHasTrait(incident.kind, 'unsilenceable'))
     offers.push(...inDetailsIf(isOutage, snoozeOffers(id)));
-  return withProminentNextStep([...offers, ...inDetailsIf(hasNextStep, expectedOffers(incident))].filter(isAvailable));
+  return [...offers, ...inDetailsIf(hasNextStep, expectedOffers(incident))].filter(isAvailable);
 }
 
 /** Returns the request that does what the alert asks for, unless the same is left to do for another of its guests. */
@@ -87,12 +87,6 @@ export function findHandlingRequest(incident: Incident, { requests = [], ...scen
   const left = incidentOffers(incident, { ...scene, requests }, () => true).map(verbOf);
   const taken = incidentOffers(incident, scene, () => true).filter((offer) => !left.includes(verbOf(offer)));
   return taken.map((offer) => findRequestDoing(offer, requests)).find(Boolean);
-}
-
-/** The request for a node's guests gets the colour, unless a step comes before it, such as copying lost changes. */
-function withProminentNextStep(offers: readonly CommandOffer[]): readonly CommandOffer[] {
-  const next = offers.find(({ command, parts, style }) => style || parts || /recover$|^file restore$/.test(command));
-  return offers.map((offer) => (offer === next ? { style: 'primary', ...offer } : offer));
 }
 
 const isAboutOutage = ({ key, kind }: Incident): boolean =>

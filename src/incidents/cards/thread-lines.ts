@@ -5,7 +5,7 @@ import type { News } from '../../core/alerts/news.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import { copiesOfAlert } from '../failover/alert-copies.ts';
 import { nodeOfAlertKey } from '../kinds.ts';
-import { bodyOf } from '../news-text.ts';
+import { bodyOf, shellOnCard } from '../news-text.ts';
 
 /** A thread line reports what happened at the time. What it asks for or warns of must still be right now. */
 
@@ -41,7 +41,7 @@ export function currentThreadLines(
   if (incident.state === 'resolved' && (isAboutNode || allowed !== line)) return statements;
   // Once the node holds lost changes, they decide the next step, and the card has it.
   if (isAboutNode && copiesOfAlert(incident).length > 0) return statements;
-  return [...bodyOf(allowed), ...(allowed.advice?.shell ?? [])];
+  return [...bodyOf(allowed), ...shellOnCard(allowed)];
 }
 
 /** Leaves out the order that this alert gives itself, since it has its own words for that. */

@@ -10,7 +10,7 @@ import { withoutAdviceToUnlock } from '../backups/failed-backups.ts';
 import { findHandlingRequest, incidentOffers } from '../cards/buttons.ts';
 import { repeatsKeepButton, withCureFirst } from '../cards/cure-first.ts';
 import { offersFromConfig } from '../cards/script-and-restart-buttons.ts';
-import { judgingNodeByItsGuests } from '../failover/recovered-card.ts';
+import { judgingNodeByItsGuests, withRecoveryAsStep } from '../failover/recovered-card.ts';
 import type { IncidentMessagesParts } from '../parts.ts';
 import { type AlertRoute, clusterAlertRoutes } from '../routes.ts';
 import type { AlertCardContext } from '../subjects/subject.ts';
@@ -69,7 +69,8 @@ export async function withOffers(
   const judge =
     incident.kind === 'ha-may-not-start' ? undefined : parts.offerChecks?.judgeFor(incident.cluster, incident.id);
   const wanted = { ...written, offers: incidentOffers(incident, scene, parts.known, judge, about) };
-  const checked = judge ? withoutRefusedOffers(wanted, judgingNodeByItsGuests(incident, judge)) : wanted;
+  const standing = judge ? withoutRefusedOffers(wanted, judgingNodeByItsGuests(incident, judge)) : wanted;
+  const checked = withRecoveryAsStep(standing, incident);
   const { offers: possible, ...card } = (await parts.setups?.fit(incident.cluster, checked)) ?? checked;
   const offers: StoredOffer[] = [];
   const actions: CardButton[] = [];

@@ -3,6 +3,7 @@ import { adviceOf } from '../../core/alerts/advice.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
 import type { Card } from '../../core/chat/card.ts';
 import { cardTextAsString, withRoot } from '../../core/text/card-text.ts';
+import { rootLinesOfStep, withLinesFolded } from '../../core/text/folded.ts';
 import { layOutTable } from '../../core/text/table.ts';
 import { visibleBlock, visibleLine } from '../../core/text/untrusted.ts';
 import { splitAtBreaks } from '../../messages/command-prefix.ts';
@@ -22,7 +23,8 @@ interface MessageSources {
 /** Turns the card of an alert into what a service without cards and buttons is sent. */
 export function buildPagerMessage({ pager, incident, call, card, root }: MessageSources): PagerMessage {
   const { id, severity, cluster, openedAt } = incident;
-  const { lines = [], code = [], table, footer = `Alert ${id} · cluster ${cluster}` } = card;
+  const { lines = [], details = [], table, footer = `Alert ${id} · cluster ${cluster}` } = withLinesFolded(card);
+  const code = [...(card.code ?? []), ...rootLinesOfStep(details)];
   const splitLines = (text: string) => visibleBlock(text).split('\n');
   const blocks = table ? [...code, layOutTable(table).join('\n')] : code;
   const shown = lines.map((line) => splitLines(withRoot(splitAtBreaks(line).map(cardTextAsString).join('\n'), root)));

@@ -1,9 +1,9 @@
 import type { Card, CardFact, CardText, Tone } from '../../core/chat/card.ts';
-import { LINE_PIECE } from '../../core/chat/card-limits.ts';
 import type { PlanPreview } from '../../core/commands/command.ts';
 import { type Danger, rankOf, worstFirst } from '../../core/plans/dangers.ts';
 import { type RequestRecord, requesterReason } from '../../core/plans/request.ts';
 import { cardText, cardTextAsString, DANGER_MARK, mapCardTextWords } from '../../core/text/card-text.ts';
+import { inPieces } from '../../core/text/folded.ts';
 import { verbatim } from '../../core/text/parts.ts';
 import { truncate } from '../../core/text/untrusted.ts';
 
@@ -100,12 +100,6 @@ const cutEndless = (word: string): string => (word.length > LONGEST_WORD ? trunc
 function dangerLines(danger: Danger): readonly CardText[] {
   const says = mapCardTextWords(danger.says, (words) => words.replace(/\S+/g, cutEndless));
   return inPieces(says).map((piece) => cardText`${DANGER_MARK}${piece}`);
-}
-
-/** A line that a chat would cut goes on in further lines. */
-export function inPieces(line: CardText): readonly CardText[] {
-  const pieces = cardTextAsString(line).match(LINE_PIECE) ?? [];
-  return pieces.length <= 1 ? [line] : pieces.map((piece, index) => (index > 0 ? `… ${piece}` : piece));
 }
 
 /** A routine command can take riskier actions with it. A new guest counts as disruptive to policies, but disrupts nothing. */

@@ -1,5 +1,5 @@
 import { HOUR, toMs } from '../../core/basics/time-units.ts';
-import type { Card, CardButton, CardText } from '../../core/chat/card.ts';
+import type { Card, CardButton, CardText, Tone } from '../../core/chat/card.ts';
 import type { PolicyNeed } from '../../core/people/policy.ts';
 import { titleForApprovers } from '../../core/plans/plan-title.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
@@ -49,7 +49,7 @@ export function waitingRequestCard(request: RequestRecord, scene: RequestCardCon
     title: scene.calls ? titleWithAsker(title, request, scene.nameOf) : title,
     ...(scene.calls && { call: { until } }),
     lines,
-    actions: waitingActions(request, scene),
+    actions: waitingActions(request, scene, card.tone),
     footer: requestFooter(request, scene),
   };
 }
@@ -99,21 +99,24 @@ function stateOf(needs: readonly PolicyNeed[], why: string): string {
   return needs.some(({ kind }) => kind === 'approvals') ? APPROVAL_NEEDED : 'Confirmation needed';
 }
 
-function waitingActions(request: RequestRecord, { refusedButtons, verdict }: RequestCardContext): CardButton[] {
+function waitingActions(
+  request: RequestRecord,
+  { refusedButtons, verdict }: RequestCardContext,
+  tone: Tone,
+): CardButton[] {
   const { needs, why } = verdict;
   const misses = (...kinds: PolicyNeed['kind'][]) => needs.some(({ kind }) => kinds.includes(kind));
   const needsApproval = misses('approvals');
+  const style = tone === 'bad' ? 'danger' : 'primary';
   const buttons: (Omit<CardButton, 'ref'> & { readonly verb: ButtonVerb })[] = [];
   if (misses('confirmation', 'typed-confirmation', 'reason')) {
     // It runs at once only where nobody else has to agree.
     let label = needsApproval || request.plan.at ? 'Confirm' : RUN_IT;
     // The dots show that the button opens a form.
     if (misses('typed-confirmation', 'reason')) label += '…';
-    const style = misses('typed-confirmation') ? 'danger' : 'primary';
-    buttons.push({ verb: 'confirm', label, style });
+    buttons.push({ verb: 'confirm', label, style: misses('typed-confirmation') ? 'danger' : style });
   }
-  if (needsApproval)
-    buttons.push({ verb: 'approve', label: 'Approve', style: request.risk === 'destructive' ? 'danger' : 'primary' });
+  if (needsApproval) buttons.push({ verb: 'approve', label: 'Approve', style });
   // What cannot be approved just now can be denied all the same.
   if (needsApproval || why !== '') buttons.push({ verb: 'deny', label: 'Deny' });
   buttons.push({ verb: 'withdraw', label: CANCEL_REQUEST });

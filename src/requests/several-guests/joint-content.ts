@@ -4,10 +4,11 @@ import type { Plan } from '../../core/plans/plan.ts';
 import { BOOT_WAIT_BEFORE_NEXT_MINUTES, rebootAwaitedBy } from '../../core/plans/power-results.ts';
 import { lostClusterOf } from '../../core/recovery/lost-cluster.ts';
 import { cardTextAsString } from '../../core/text/card-text.ts';
+import { inPieces } from '../../core/text/folded.ts';
 import { fillSlots, nameGuests, numberGuests, sayOnce } from '../../core/text/say-once.ts';
 import { triesEveryGuest } from '../../runs/locks.ts';
 import { isJointRecovery } from '../../runs/queue.ts';
-import { inPieces, type PlanContent } from '../cards/plan-layout.ts';
+import type { PlanContent } from '../cards/plan-layout.ts';
 
 /** So many guests get a line each. */
 const MOST_ROWS = 8;

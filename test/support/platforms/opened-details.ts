@@ -1,6 +1,7 @@
 import type { StoredDetails } from '../../../src/core/store/store.ts';
 import { cardTextAsString, cardTextParts } from '../../../src/core/text/card-text.ts';
-import { visibleLine } from '../../../src/core/text/untrusted.ts';
+import { blocksIn } from '../../../src/core/text/folded.ts';
+import { visibleBlock, visibleLine } from '../../../src/core/text/untrusted.ts';
 import { noteText } from './garbled-text.ts';
 
 /**
@@ -20,7 +21,10 @@ interface OpenedDetails extends Pick<StoredDetails, 'actions'> {
 const byRef = new Map<unknown, OpenedDetails>();
 
 export function noteDetails({ ref, details, actions }: StoredDetails): void {
-  const lines = details.map((line) => visibleLine(cardTextAsString(line)));
+  const lines = details.flatMap((line) => {
+    const words = cardTextAsString(line);
+    return blocksIn(line).length > 0 ? visibleBlock(words).split('\n') : visibleLine(words);
+  });
   noteText(lines.join(' '));
   const code = details
     .flatMap(cardTextParts)

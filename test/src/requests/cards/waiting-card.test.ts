@@ -156,6 +156,7 @@ const shortenedPlan = {
 describe('waiting', () => test.each<Case>([
   ['for an approval', needs(approvals()), { title: /^Approval needed/, buttons: ['approve primary', 'deny', 'withdraw', 'break-glass'], lines: [/\. operator can approve until/], footer: /alice$/ }],
   ['for that of something destructive', { ...needs(approvals()), request: { risk: 'destructive' } }, { buttons: ['approve danger', 'deny', 'withdraw', 'break-glass'] }],
+  ['for that of a plan with a grave danger', { ...needs(click, approvals()), ...previews({ dangers: [{ code: 'loses-changes', says: 'a' }] }) }, { buttons: ['confirm danger', 'approve danger', 'deny', 'withdraw', 'break-glass'] }],
   ['for a click', needs(click), { title: /^Confirmation needed/, buttons: ['confirm primary', 'withdraw'], labels: ['Run it', /Cancel/], lines: [/^The requester must confirm before/], footer: /asked by alice$/ }],
   ['for a click and an approval', needs(click, approvals()), { title: /^Approval/, labels: ['Confirm', /./, /./, /./, /./], lines: [/can approve until .*\. alice must also confirm\.$/] }],
   ['for the number to be typed', needs({ kind: 'typed-confirmation' }), { buttons: ['confirm danger', 'withdraw'], labels: [/…$/, /./], lines: [/by typing 103 before/] }],
@@ -190,7 +191,7 @@ describe('waiting', () => test.each<Case>([
   ['with a line that a chat would cut', previews({ lines: ['a', 'x'.repeat(601)], code: ['ls'] }), shortenedPlan],
   ['with a hundred lines', previews({ code: [Array(100).fill('x').join('\n')] }), { files: undefined }],
   ['with one more', previews({ code: [Array(101).fill('x').join('\n')] }), { files: [expect.anything()] }],
-  ['with too many details', previews({ details: Array(16).fill('x'.repeat(99)) }), { lines: [ASKS], details: [/shortened/, ...Array(12).fill(/^x{99}$/), /4 more lines/] }],
+  ['with long details', previews({ details: Array(16).fill('x'.repeat(499)) }), { lines: [ASKS], details: Array(16).fill(/^x{499}$/), files: undefined }],
   ['with too much text', previews({ code: [Array(40).fill('x'.repeat(99)).join('\n')] }), { code: [/^(x{99}\n){8}.*32 more lines/] }],
 ])('%s', shows('waiting')));
 

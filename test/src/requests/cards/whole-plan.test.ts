@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { type Card, withoutPlanFile } from '../../../../src/core/chat/card.ts';
 import { asCode, cardTextAsString } from '../../../../src/core/text/card-text.ts';
+import { codeBlock } from '../../../../src/core/text/folded.ts';
 import { cardWithPrefix } from '../../../../src/messages/command-prefix.ts';
 import { fitFailureToCard, fitPlanToCard } from '../../../../src/requests/cards/whole-plan.ts';
 import { sample } from '../samples.ts';
@@ -24,13 +25,12 @@ describe('a plan', () => {
   test.each<[string, (more: number) => Text]>([
     ['100 lines', (more) => ({ lines: lines(100 + more) })],
     ['100 lines with those that ask again', (more) => ({ lines: lines(99), askedAgain: lines(1 + more) })],
-    ['100 lines with its details', (more) => ({ lines: lines(50), details: lines(50 + more) })],
+    ['500 details', (more) => ({ lines: lines(100), details: lines(500 + more, 700) })],
     ['100 lines of code in one block', (more) => ({ code: [lines(100 + more, 2).join('\n')] })],
     ['99 rows below a header', (more) => ({ table: rows(99 + more) })],
     ['a line of 600 characters beside a short one', (more) => ({ lines: ['a', ...lines(1, 600 + more)] })],
     ['a line of 600 once it has its command', (more) => ({ lines: [`{root}${'a'.repeat(595 + more)}`] })],
-    ['details of 1,500 characters', (more) => ({ details: [...lines(2, 499), ...lines(1, 499 + more)] })],
-    ['3,200 characters in all', (more) => ({ lines: lines(6, 399), code: lines(1, 399), details: lines(1, 399 + more) })],
+    ['3,200 characters in all', (more) => ({ lines: lines(6, 399), code: [...lines(1, 399), ...lines(1, 399 + more)] })],
   ])('with %s is shown whole, and with one more it is shortened', (_, textWith) => {
     expect([0, 1].map((more) => fit(textWith(more)).files?.length)).toEqual([undefined, 1]);
   });
@@ -63,8 +63,8 @@ describe('a plan', () => {
   });
 
   test('of which only the details are too long points to its file there, also when the file does not arrive', () => {
-    const card = { title: '', tone: 'plain', ...fit({ lines: ['a'], details: lines(6, 299) }) } as const;
-    const rest = [...lines(4, 299), '… 2 more lines'];
+    const card = { title: '', tone: 'plain', ...fit({ lines: ['a'], details: lines(501) }) } as const;
+    const rest = lines(501);
     expect(card.lines).toEqual(['a']);
     expect(card.details.map(cardTextAsString)).toEqual([expect.stringMatching(/shortened.*\.txt/), ...rest]);
     const sent = cardWithPrefix(card, '/pve ', { findCommand: () => ({ options: {} }) });
@@ -74,19 +74,12 @@ describe('a plan', () => {
     ]);
   });
 
-  test('keeps 1,200 characters of details beside its file, and counts the rest', () => {
-    const kept = lines(4, 299);
-    expect(fit({ lines: long, details: kept }).details).toEqual(kept);
-    expect(fit({ lines: long, details: [...kept, '', 'b'] }).details).toEqual([...kept, '… 2 more lines']);
-  });
-
-  test.each([
-    ['of 300 characters stays', `a b ${'c'.repeat(296)}`, `a b ${'c'.repeat(296)}`],
-    ['of 301 loses its last word whole', `a b ${'c'.repeat(297)}`, 'a b …'],
-    ['that is one word is cut in it', 'c'.repeat(301), `${'c'.repeat(299)}…`],
-    ['with dots of its own stays', 'a bc… d', 'a bc… d'],
-  ])('beside its file, a detail %s', (_, detail, shown) => {
-    expect(fit({ lines: long, details: [detail] }).details).toEqual([shown]);
+  test('keeps all its details beside its file, which has their blocks as they are', () => {
+    const details = [...lines(9, 430), codeBlock('# as root', 'b')];
+    expect(fit({ lines: long, details })).toMatchObject({
+      details,
+      files: [{ text: expect.stringMatching(/\n# as root\nb\n$/) }],
+    });
   });
 
   test('keeps the whole lines within 800 characters of each block of code', () => {
@@ -101,10 +94,8 @@ describe('the card of a failed run', () => {
 
   test.each<[string, (more: number) => Partial<Card>]>([
     ['12 blocks of code', (more) => ({ code: lines(12 + more) })],
-    ['100 lines', (more) => ({ lines: lines(100 + more) })],
-    ['100 details', (more) => ({ details: lines(100 + more) })],
+    ['100 lines beside long details', (more) => ({ lines: lines(100 + more), details: lines(200, 700) })],
     ['100 lines of code', (more) => ({ code: [lines(100 + more).join('\n')] })],
-    ['details of 1,500 characters', (more) => ({ details: [...lines(2, 499), ...lines(1, 499 + more)] })],
   ])('stays as it is with %s, and gets a file with one more', (_, partsWith) => {
     expect(fitted(partsWith(0))).toEqual({ title: 'FAILED', ...partsWith(0) });
     expect(fitted(partsWith(1)).files).toHaveLength(1);
