@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { openPictures } from '../../adapters/pictures/index.ts';
 import { lastNightOf, pastBackupNights } from '../../adapters/simulator/cluster/demo-past.ts';
@@ -40,9 +39,7 @@ export async function runDemo(options: OptionValues): Promise<void> {
   const { shells, stop, url } = await startDemo({ port, site, pve: readPveOption(options.pve) });
   stopOnSignal(makeLog('warn'), stop);
   print(`Bascule demo: ${url}`);
-  // That shell simulates only some programs. On a real node, a pasted line could edit the config of a real guest.
-  if (!existsSync('/etc/pve/.version'))
-    print(`A shell on one of its nodes: bash --rcfile ${join(shells, site.shellOn)}`);
+  print(`A shell on one of its nodes: bash --rcfile ${join(shells, site.shellOn)}`);
   print(`For your own cluster: ${howToSetUp()}`);
 }
 
