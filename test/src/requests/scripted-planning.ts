@@ -23,6 +23,8 @@ export interface Scenario {
   readonly asksProtection?: string;
   readonly identity?: object;
   readonly parts?: object;
+  /** Further answers of the store. */
+  readonly store?: object;
 }
 
 export function planningOf({
@@ -32,6 +34,7 @@ export function planningOf({
   asksProtection,
   identity,
   parts,
+  store,
 }: Scenario = {}) {
   const asked: PolicyQuestion[] = [];
   function decide(question: PolicyQuestion) {
@@ -45,6 +48,7 @@ export function planningOf({
   const judge = {
     decide,
     pools: [],
+    policiesReading: ({ tags = [] }: { tags?: string[] }) => tags.map((tag) => `reads ${tag}`),
     allows: (question: PolicyQuestion) => decide(question).answer === 'allowed',
     decideAll: (question: PolicyQuestion, [first]: PolicyQuestion[]) => ({
       verdict: decide({ ...question, action: first!.action, resource: first!.resource }),
@@ -71,6 +75,7 @@ export function planningOf({
       reserved: () => [],
       requests: async () => [sample(), sample({ id: 'r2', cluster: 'lab' })],
       searchAudit: () => ['off', 'lab'].map((cluster) => ({ body: { cluster } })),
+      ...store,
     },
     ...parts,
   } as never);

@@ -135,6 +135,8 @@ export interface FakeWorld {
   answering?: readonly string[];
   /** By vmid: the nodes that have its disks; else its own and those of its replicas. */
   disksOn?: Record<number, readonly string[]>;
+  /** No node lists these volumes, although a config names them. */
+  lostDisks?: readonly string[];
   /** Guests of which a disk cannot be snapshotted. */
   unable: number[];
   permissions: Record<string, string[]>;
@@ -693,7 +695,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       return [
         ...(known(vmid)?.volumes ?? []).flatMap(({ owner, volid }) => (owner === vmid ? [volid] : [])),
         ...(world.strays?.[vmid] ?? []),
-      ];
+      ].filter((volid) => !world.lostDisks?.includes(volid));
     },
     permissions: async () =>
       new Map(Object.entries(world.permissions).map(([path, privileges]) => [path, new Set(privileges)])),

@@ -4,7 +4,17 @@ import { failed } from '../../../src/runs/scripted.ts';
 import { alice } from '../../../support/commands/call-command.ts';
 import { type FakeWorld, job, withNodesOff } from '../../../support/commands/fake-cluster-reader.ts';
 import { keeping, setAside } from '../../../support/commands/set-aside.ts';
-import { changeGuest, type Outage, outcomeOf, RESTORED, ROOTFS, recovering, SECONDS, stepOf } from './lost-guest.ts';
+import {
+  CONTAINER,
+  changeGuest,
+  type Outage,
+  outcomeOf,
+  RESTORED,
+  ROOTFS,
+  recovering,
+  SECONDS,
+  stepOf,
+} from './lost-guest.ts';
 
 const underHa = (world: FakeWorld) =>
   (world.services = [{ sid: 'ct:117', node: 'ovh2', crmState: 'error', state: 'error' }]);
@@ -14,6 +24,10 @@ const withJob =
   (more = {}) =>
   (world: FakeWorld) =>
     world.jobs.push({ ...job('117-0', 'ovh2', 'ovh3'), ...more });
+const WITH_ONE_DISK_LEFT: Outage = {
+  config: { ...CONTAINER, mp0: 'local-zfs:subvol-117-disk-1,mp=/srv,backup=1,size=8G' },
+  arrange: (world) => [underHa(world), Object.assign(world, { disksOn: { 117: ['ovh2'] }, lostDisks: [ROOTFS] })],
+};
 const FENCED = { outage: { fencedAt: SECONDS - 600 } };
 
 // biome-ignore format: this is a table
@@ -32,6 +46,7 @@ test.each<[string, Outage, string | RegExp]>([
   ['whose job is being removed is not restored', { pool: 'empty', arrange: withJob({ removing: true }) }, 'is being removed'],
   ['under HA on a failed pool stays ignored', { pool: 'failed', arrange: underHa }, `disable,ignore,${RESTORED}`],
   ['under HA on an empty pool goes back to HA', { pool: 'empty', arrange: underHa }, 'disable,ignore,hold,aside,restore,contents,keep,manage,start'],
+  ['under HA that still has one of its disks stays ignored', { pool: 'empty', ...WITH_ONE_DISK_LEFT }, `disable,ignore,${RESTORED}`],
   ['that HA has moved stays ignored', { pool: 'empty', arrange: movedByHa, around: FENCED }, `disable,ignore,${RESTORED}`],
   ['that HA has moved waits while its old node answers', { pool: 'empty', arrange: (world) => [movedByHa(world), Object.assign(world, { answering: ['ovh3'] })] }, 'ovh3 is still running'],
 ])('a guest %s', async (_, outage, expected) => {

@@ -52,3 +52,9 @@ test.each<[string, string, ...Given[]]>([
 ])('a guest is refused %s', async (_, why, ...given) => {
   await expect(planned(...given)).rejects.toMatchObject({ why: expect.stringContaining(why) });
 });
+
+test('the record of a guest that is set aside on purpose does not let it go home', async () => {
+  const calls = (await planned(twin('here'), open)).steps.map(({ call }) => call);
+  const records = calls.flatMap((call) => (call as { value?: { mayGoHome?: boolean } }).value?.mayGoHome ?? []);
+  expect(new Set(records)).toEqual(new Set([false]));
+});
