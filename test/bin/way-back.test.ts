@@ -19,10 +19,11 @@ case "$1 $2" in
   '--help '*) echo upgrade ;;
   'upgrade format') cat "$R/format-$version" ;;
   'upgrade store-format') cat "$R/store" ;;
+  'upgrade begun-runs') [ ! -e "$R/runs" ] || cat "$R/runs" ;;
   'upgrade set-aside') mv "$R/store" "$R/aside" ;;
   'upgrade bring-back') [ -e "$R/store" ] || mv "$R/aside" "$R/store" ;;
   'restore '*) cp "$R/format-$version" "$R/store" ;;
-  'upgrade restart' | 'init --service') rm -f "$R/running"; start ;;
+  'upgrade restart' | 'init --service') rm -f "$R/running"; [ ! -e "$R/broken-$version" ] && start ;;
 esac`;
 
 const PROGRAMS = {
@@ -147,9 +148,37 @@ test('under Compose, a kill in the restore leaves the service with the version t
 
 test('if the earlier version does not start, it says that no bot runs, and how to start it', () => {
   const { at, put, restore, state, type } = upgradedFrom(8);
-  put('fail-earlier-init', '');
+  put('broken-earlier', '');
   expect(restore()).toMatch(/NO BOT RUNS now.*start it:\n +sudo \S+upgrade --back\n$/s);
-  rmSync(at('fail-earlier-init'));
+  rmSync(at('broken-earlier'));
   type('--back');
   expect(state()).toBe('earlier on 8');
+});
+
+const RUN = '  - Destroy CT 115 matomo on ovh1: run cancel id:2sjvpvxb\n';
+const ENDS_WITH_THE_NODES = /\n +sudo bascule setup node --node all\n$/;
+
+test('it does not go back under a run, and once that has ended, its last line is for the nodes', () => {
+  const { put, read, state, type } = upgradedFrom(9);
+  put('runs', RUN);
+  expect(type('--back')).toMatch(/^Nothing was changed.*matomo.*run cancel id:2sjvpvxb.*systemctl stop bascule/s);
+  expect(state()).toBe('new on 9');
+  put('runs', '');
+  expect(type('--back')).toMatch(ENDS_WITH_THE_NODES);
+  expect(state()).toBe('earlier on 9');
+  // That one would print the advice of doctor.
+  expect(read('calls')).not.toContain('init');
+});
+
+test.each([
+  [9, /resumes these runs.*run cancel id:2sjvpvxb/s],
+  [8, /restored store does not know.*matomo on ovh1\n/s],
+])('a bot that is down goes back to format %d, and its runs are named', (format, says) => {
+  const { at, put, restore, state, type } = upgradedFrom(format);
+  put('runs', RUN);
+  rmSync(at('running'));
+  const said = format === 9 ? type('--back') : restore();
+  expect(said).toMatch(says);
+  expect(said).toMatch(ENDS_WITH_THE_NODES);
+  expect(state()).toBe(`earlier on ${format}`);
 });

@@ -242,8 +242,7 @@ test.runIf(IS_FULL_RUN)(
       expect([await ended, updatedNodes()], out()).toEqual([1, []]);
       slack.world.botToken = botToken;
       const [, wayBack] = /or go back:\n +sudo (.*)/.exec(out()) ?? [];
-      // It ends with the code of doctor, which finds the node that is off.
-      await type('root', [`${wayBack} || true`, 'systemctl show | grep -x ActiveState=active']);
+      await type('root', [`${wayBack}`, 'systemctl show | grep -x ActiveState=active']);
       expect(runningVersion(), out()).toBe(oldVersion);
     }
     for (const [says, afterMs] of KILLS) {

@@ -6,6 +6,7 @@ import {
   ASIDE_PREFIX,
   bringStoreBack,
   findStrandedStore,
+  readRunsUnderWay,
   readStoreFormat,
   setStoreAside,
 } from '../../../adapters/store/going-back.ts';
@@ -14,6 +15,14 @@ import { openTempFolder } from '../../support/temp-folder.ts';
 import { create, onEachEngine, openAgain, store, testDatabase } from './sample-records.ts';
 
 await onEachEngine(() => {
+  test('the runs that a bot would resume are read while one uses the store', async () => {
+    for (const state of ['waiting', 'approved', 'running', 'undoing', 'in-doubt', 'done'] as const)
+      await create(state, [], undefined, state);
+    const runs = await readRunsUnderWay(testDatabase.where);
+    expect(runs.map(({ id }) => id).sort()).toEqual(['running', 'undoing']);
+    expect(runs[0]?.title).toBe((await store.request('running'))?.plan.title);
+  });
+
   test('a store is set aside only while no bot uses it, and an earlier backup then takes its place', async () => {
     const { where } = testDatabase;
     await create('r1');
