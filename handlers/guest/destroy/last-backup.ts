@@ -1,4 +1,5 @@
 import { describeLostChunks } from '../../../src/core/backups/usable-backups.ts';
+import type { Fact } from '../../../src/core/chat/card.ts';
 import type { GuestDetail, Volume } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { throwRefusal, unlessFailed } from '../../../src/core/failure.ts';
@@ -23,6 +24,8 @@ export interface LastBackup {
   readonly storage: string;
   readonly guards: readonly PlanGuard[];
   readonly proof: PlannedProof;
+  /** What it may lack. */
+  readonly doubts: readonly Fact[];
   readonly step: PlannedStep;
   /** Each step that deletes something must have it. */
   readonly gate: NonNullable<PlannedStep['gate']>;
@@ -55,14 +58,14 @@ export async function planLastBackup(
       next: cardText`make a backup with ${commandText('backup run', { vmid: guest.vmid, storage })}, verify it on the Backup Server, and ask again`,
     });
   const compress = jobs.find((job) => job.storage === storage)?.compress ?? 'zstd';
-  // This only refuses early. What it cannot see, the run finds in the backup itself.
-  if (isBackupServer) await searchPxarExcludes(guest, context, 'last backup');
+  const doubts = isBackupServer ? await searchPxarExcludes(guest, context, 'last backup') : [];
   const proof = isBackupServer ? await planChunkProof(guest, storage, context) : NO_PROOF;
   const keys = disks.map(({ key }) => key);
   return {
     storage,
     guards: [idleGuard, ...guards],
     proof,
+    doubts,
     step: lastBackupStep(guest, { storage, compress, cluster }, keys),
     gate: lastBackupGate(
       guest,

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { EXCLUDE_FILE } from '../../../src/core/backups/exclude-files.ts';
+import { EXCLUDE_FILE, MOST_FOLDERS } from '../../../src/core/backups/exclude-files.ts';
 import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
@@ -34,8 +34,10 @@ export async function searchPxarExcludes(
   backup: BackupName = 'safety backup',
 ): Promise<Fact[]> {
   if (guest.type !== 'lxc') return [];
+  // The run of a destroy also searches its backup.
+  const files = backup === 'last backup' ? `files deeper than the upper ${MOST_FOLDERS} folders` : 'files';
   const doubt = (why: string): Fact[] => [
-    { label: mayLack(backup), value: `what ${EXCLUDE_FILE} files leave out, since ${why}`, stands: 'among-dangers' },
+    { label: mayLack(backup), value: `what ${EXCLUDE_FILE} ${files} leave out, since ${why}`, stands: 'among-dangers' },
   ];
   if (!nodes.has(guest.node)) return doubt('the bot has no node account to search for them');
   const search = new Search(guest, nodes);

@@ -83,3 +83,11 @@ test('a container stays if its .pxarexclude keeps data out of the last backup', 
   await alice.says('destroy 115 backup:yes');
   await alice.reads('was not destroyed', 'keeps /srv/photos out of the last backup');
 });
+
+test('without a node account, the plan says that a deep .pxarexclude may be missed', async () => {
+  const { alice, simulator } = await openTestWorld({ simulator: { pbs: true } });
+  simulator.world.state.backupJobs.clear();
+  simulator.backups.add(115, { storage: 'pbs' });
+  await alice.says('destroy 115 backup:yes');
+  await alice.reads('The last backup may lack', 'deeper than the upper 600 folders');
+});
