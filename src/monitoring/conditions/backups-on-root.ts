@@ -73,7 +73,7 @@ export const backupsOnRootDetector = defineCondition<Memory, Place>({
 });
 
 function describeMove({ node, storage }: Place, before: number, now: number) {
-  const says = cardText`mount its disk on ${node}. Then ${asCode(`pvesm set ${storage} --is_mountpoint yes`)} keeps this from happening again.`;
+  const says = cardText`mount its disk on ${node}. So that this does not happen again, set the option ${asCode('is_mountpoint')} of ${storage} to the path of the mount.`;
   return worded(
     `Backup storage ${storage} is now on the ROOT DISK of ${node}`,
     [
