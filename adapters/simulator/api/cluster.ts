@@ -66,7 +66,8 @@ function storageRow(call: RouteCall, node: string, storage: SimulatedStorage): R
     status: reachable ? 'available' : 'unknown',
   };
   if (!reachable) return row;
-  return { ...row, disk: call.world.thinPools.reportedUse(node, storage), maxdisk: storage.total };
+  const disk = call.world.reports.outdatedUse(node, storage) ?? call.world.thinPools.reportedUse(node, storage);
+  return { ...row, disk, maxdisk: storage.total };
 }
 
 function poolRow(call: RouteCall, pool: SimulatedPool): ApiRow {

@@ -148,7 +148,7 @@ async function restoreFromArchive(
     run.log(`restoring '${archive}' now..`);
     const storage = call.state.storages.get(backup.storage);
     run.log(`extracting archive '${storage?.path ?? ''}/dump/${archive.split('/').at(-1)}'`);
-    await unpackInto(allocated[0], backup, run, 0.6);
+    await unpackInto(call, allocated[0], backup, run, 0.6);
     requireAllChunks(backup, run);
   } catch (error) {
     for (const { volid, node } of allocated) world.dropVolume(volid, node);

@@ -164,7 +164,7 @@ async function restoreFromArchive(
     }
     run.log(`restore vma archive: vma extract -v -r /var/tmp/vzdumptmp1.fifo ${archive}`);
     const root = allocated.find(({ volid }) => !isCloudInitDrive(volid));
-    await unpackInto(root, backup, run, 0.7);
+    await unpackInto(call, root, backup, run, 0.7);
     requireAllChunks(backup, run);
     call.world.reports.beforeChange(guest);
     guest.config = { ...mergeConfig(call, archived), ...diskLines };

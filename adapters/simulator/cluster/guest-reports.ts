@@ -1,5 +1,5 @@
 import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
-import type { SimulatedGuest } from './state.ts';
+import type { SimulatedGuest, SimulatedStorage } from './state.ts';
 import type { SimulatorClock } from './types.ts';
 
 /** pvestatd reports the guests of its node this often. */
@@ -14,9 +14,12 @@ interface Report {
   readonly until: number;
 }
 
+const placeOf = (node: string, { id, shared }: SimulatedStorage) => (shared ? id : `${node}/${id}`);
+
 /**
  * /cluster/resources knows at once which guests exist, and where. Their names and states come from pvestatd's last
- * round, by vmid. Only changes that are announced here lag, so what a test sets by hand counts as long past.
+ * round, by vmid, and so does the use of each storage. Only changes that are announced here lag, so what a test sets by
+ * hand counts as long past.
  */
 export class GuestReports {
   /** The numbers of guests that were created or destroyed, which 9.3 records for `next-id`. */
@@ -26,6 +29,7 @@ export class GuestReports {
   readonly #outdated = new Map<number, Report>();
   readonly #ofDestroyed = new Map<number, Report>();
   readonly #ofFailedRestores = new Map<number, Report>();
+  readonly #ofStorages = new Map<string, { readonly used: number; readonly until: number }>();
 
   constructor(clock: SimulatorClock) {
     this.#clock = clock;
@@ -63,17 +67,36 @@ export class GuestReports {
     return this.#unlessExpired(this.#ofFailedRestores.get(vmid))?.guest;
   }
 
+  /** The use of a storage as it was last reported, unless that is still true. */
+  outdatedUse(node: string, storage: SimulatedStorage): number | undefined {
+    return this.#unlessExpired(this.#ofStorages.get(placeOf(node, storage)))?.used;
+  }
+
+  beforeWriting(node: string, storage: SimulatedStorage, used: number): void {
+    const report = { used: this.outdatedUse(node, storage) ?? used, until: this.#nextRound() };
+    this.#ofStorages.set(placeOf(node, storage), report);
+  }
+
+  catchUpWith(node: string, storage: SimulatedStorage): void {
+    this.#ofStorages.delete(placeOf(node, storage));
+  }
+
   /** Runs a round of pvestatd on every node now. */
   catchUp(): void {
     this.#outdated.clear();
+    this.#ofStorages.clear();
   }
 
   #showUntilNextRound(vmid: number, guest: SimulatedGuest | undefined): void {
-    const now = this.#clock.now();
-    this.#outdated.set(vmid, { guest, until: now - (now % this.roundMs) + this.roundMs });
+    this.#outdated.set(vmid, { guest, until: this.#nextRound() });
   }
 
-  #unlessExpired(report: Report | undefined): Report | undefined {
+  #nextRound(): number {
+    const now = this.#clock.now();
+    return now - (now % this.roundMs) + this.roundMs;
+  }
+
+  #unlessExpired<T extends Pick<Report, 'until'>>(report: T | undefined): T | undefined {
     return report && this.#clock.now() < report.until ? report : undefined;
   }
 }

@@ -281,6 +281,7 @@ export class World {
   fill(node: string, storageId: string, free = 0): void {
     const storage = this.state.storages.get(storageId);
     if (!storage) throw new Error(`this world has no storage ${storageId}`);
+    this.reports.catchUpWith(node, storage);
     this.readOnlyDisks.change(storage, () => {
       this.#filled.delete(storageKey(node, storage));
       this.#filled.set(storageKey(node, storage), Math.max(0, storage.total - free - this.used(node, storage)));
@@ -291,6 +292,7 @@ export class World {
   drain(node: string, storageId: string): void {
     const storage = this.state.storages.get(storageId);
     if (!storage) throw new Error(`this world has no storage ${storageId}`);
+    this.reports.catchUpWith(node, storage);
     this.readOnlyDisks.change(storage, () => this.#filled.delete(storageKey(node, storage)));
   }
 

@@ -190,7 +190,7 @@ export function growthDangers(place: ClaimOnNode, earlier: readonly ClaimOnNode[
   const storage = findStorageWhere('may-not-fit', place, earlier);
   if (!storage) return [];
   const says = `The restored disks may outgrow the ${formatBytes(storage.free ?? 0)} that ${storage.id} of ${place.node} has free.`;
-  return [{ code: 'may-not-fit', says: `${says} ${describeFillLimit()}` }];
+  return [{ code: 'may-not-fit', says: `${says} ${describeFillLimit(storage)}` }];
 }
 
 /** Chooses the place of one restore. Of several, those that surely fit get their room first. */

@@ -92,7 +92,7 @@ function judgeRoom(
   }
   if (judgeWith(freed ?? 0, OVERWRITE_FILL_LIMIT) === 'fits') return undefined;
   const unknown = freed === undefined ? ' How much the old disks give back is unknown.' : '';
-  const limit = `${describeFillLimit(OVERWRITE_FILL_LIMIT)} The guest then has no disks until a backup is restored.`;
+  const limit = `${describeFillLimit(storage, OVERWRITE_FILL_LIMIT)} The guest then has no disks until a backup is restored.`;
   return `The restored disks may grow to ${formatBytes(need.most)}, and ${has}.${unknown} ${limit}`;
 }
 

@@ -76,7 +76,7 @@ export async function withRoomForAll(
   if (isSure || risks.some(({ code }) => code === 'may-not-fit')) return plan;
   const tight: PlanDanger = {
     code: 'may-not-fit',
-    says: `Together the restored disks may outgrow their storage: ${free}. ${describeFillLimit()}`,
+    says: `Together the restored disks may outgrow their storage: ${free}. ${describeFillLimit(storage)}`,
   };
   return { ...plan, risks: [...risks, tight] };
 }

@@ -1,8 +1,9 @@
+import { GIB } from '../basics/byte-units.ts';
 import { asText } from '../basics/json.ts';
 import type { Storage } from '../cluster/storages.ts';
 import type { ApiCall } from '../plans/plan.ts';
 import { hasTrait } from '../pve/storage-types.ts';
-import { formatPercent } from '../text/format.ts';
+import { formatBytes, formatPercent } from '../text/format.ts';
 import type { ArchivedDisk, Backup } from './backups.ts';
 
 /**
@@ -14,6 +15,13 @@ import type { ArchivedDisk, Backup } from './backups.ts';
 export const RESTORE_FILL_LIMIT = 0.95;
 /** An overwrite has deleted the old disks, so stopping it costs more. */
 export const OVERWRITE_FILL_LIMIT = 0.99;
+
+/** On a larger storage, the same share would dwarf the guests that it is kept for. */
+const RESERVE_FROM_AT_MOST = 1024 * GIB;
+
+/** The bytes that must stay free at such a limit. */
+export const reserveOn = ({ total = 0 }: Pick<Storage, 'total'>, limit = RESTORE_FILL_LIMIT): number =>
+  Math.round(Math.min(total, RESERVE_FROM_AT_MOST) * (1 - limit));
 
 /** The result of a restore that the bot has stopped at such a limit. */
 export const STORAGE_FULL = 'storage-full';
@@ -46,9 +54,10 @@ export const sumOfNeeds = (needs: readonly RestoreNeed[]): RestoreNeed => ({
 });
 
 /** The bytes that restores may write. It is negative beyond the limit, and undefined if the storage reports no figures. */
-export function roomForRestores({ free, total = 0, type }: Storage, limit = RESTORE_FILL_LIMIT): number | undefined {
+export function roomForRestores(storage: Storage, limit = RESTORE_FILL_LIMIT): number | undefined {
+  const { free, type } = storage;
   if (free === undefined || hasTrait(type, 'thick')) return free;
-  return free - Math.round(total * (1 - limit));
+  return free - reserveOn(storage, limit);
 }
 
 /** `needs` are those of all restores that go there. It is undefined if the storage reports no figures. */
@@ -65,8 +74,11 @@ export function judgeRestoreRoom(
 }
 
 /** It follows the sentence of a `may-not-fit` danger. */
-export const describeFillLimit = (limit = RESTORE_FILL_LIMIT): string =>
-  `A full storage stops every guest on it, so Bascule stops the restore at ${formatPercent(limit)}.`;
+export function describeFillLimit(storage: Storage, limit = RESTORE_FILL_LIMIT): string {
+  const isLarge = (storage.total ?? 0) > RESERVE_FROM_AT_MOST;
+  const when = isLarge ? `with ${formatBytes(reserveOn(storage, limit))} left` : `at ${formatPercent(limit)}`;
+  return `A full storage stops every guest on it, so Bascule tries to stop the restore in time: ${when}, or sooner if it fills fast.`;
+}
 
 /** A container's disks are parameters of the call. A VM's go to its `storage`, or else each to its own. */
 export function storageOfRestoredDisk(params: ApiCall['params'], disk: ArchivedDisk): string | undefined {

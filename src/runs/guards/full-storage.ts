@@ -21,13 +21,17 @@ export interface FillScene {
   readonly isRoomComing: boolean;
   /** The storage has less room than at some time since this restore began. */
   readonly hasGrown: boolean;
+  /** The bytes by which its last report was fuller than the one before. */
+  readonly lastAdded: number;
 }
 
-export const fillLimitOf = ({ kind }: Pick<WritingRestore, 'kind'>): number =>
+const fillLimitOf = ({ kind }: Pick<WritingRestore, 'kind'>): number =>
   kind === 'overwrite' ? OVERWRITE_FILL_LIMIT : RESTORE_FILL_LIMIT;
 
+/** The next report comes in 10 s, is read up to 5 s later, and a stop takes as long again. */
+export const isFullSoon = (free: number, lastAdded: number): boolean => free < 2 * lastAdded;
+
 function hasReached(storage: Storage, limit: number): boolean {
-  if (!storage.active || !storage.total || hasTrait(storage.type, 'thick')) return false;
   const room = roomForRestores(storage, limit);
   return room !== undefined && room <= 0;
 }
@@ -39,7 +43,11 @@ function stopsSooner(one: WritingRestore, other: WritingRestore): boolean {
   return one.fullSize > other.fullSize;
 }
 
-export function mustStopForRoom(own: WritingRestore, { hasGrown, isRoomComing, others, storage }: FillScene): boolean {
+export function mustStopForRoom(own: WritingRestore, scene: FillScene): boolean {
+  const { hasGrown, isRoomComing, lastAdded, others, storage } = scene;
+  if (!storage.active || !storage.total || storage.free === undefined || hasTrait(storage.type, 'thick')) return false;
+  // A restore that is known to fit ends before the limit, however fast it writes.
+  if (own.mayNotFit && isFullSoon(storage.free, lastAdded)) return true;
   if (!hasReached(storage, fillLimitOf(own))) return false;
   // The figures may be from before its old disks were deleted.
   if (own.kind === 'overwrite') return hasGrown;

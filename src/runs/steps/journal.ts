@@ -138,7 +138,7 @@ export class RunJournal {
   #toolsOfRestore(planned: PlannedStep): Pick<StepTools, 'watchTask' | 'whyStoppedForRoom'> {
     return {
       watchTask: (task, upid) => this.#parts.roomWatch.during(task, planned, upid, this.#context),
-      whyStoppedForRoom: (upid) => whyStoppedForRoom(this.#parts.store, this.#request.id, upid),
+      whyStoppedForRoom: (upid, wasKilled) => whyStoppedForRoom(this.#parts.store, this.#request.id, upid, wasKilled),
     };
   }
 

@@ -195,7 +195,7 @@ describe('backup test', () => {
     view.archived = { [VOLID]: { disks: [disk] } };
     const { risks } = await planOf('backup test', { vmid: '103' }, view);
     const says = expect.stringMatching(
-      /may grow to 500 GiB, and local-zfs of ovh1 has 412 GiB free.*stops the restore/,
+      /may grow to 500 GiB, and local-zfs of ovh1 has 412 GiB free.*tries to stop the restore/,
     );
     expect(risks).toEqual([{ code: 'may-not-fit', says }]);
   });

@@ -47,6 +47,8 @@ export interface SiteState {
   isFileUsed: boolean;
   isBackupUnread?: boolean;
   areStoragesUnread?: boolean;
+  /** A stopped restore does not end by itself, so Proxmox kills it. */
+  killsOnStop?: boolean;
 }
 
 export interface SiteStory extends Partial<SiteState> {
@@ -55,6 +57,8 @@ export interface SiteStory extends Partial<SiteState> {
   /** With rows, an earlier process has begun the run. */
   readonly rows?: readonly Partial<StoredStep>[];
   readonly cutOff?: string;
+  /** The figure of `tank` is renewed only every 10 s, first at this second. */
+  readonly reportsFrom?: number;
 }
 
 type ScriptedPlan = Plan & { readonly guest: SiteGuest };
@@ -119,6 +123,12 @@ export async function runOnSite(requests: readonly (readonly ScriptedPlan[])[], 
     fullest = Math.max(fullest, percent);
     return percent;
   }
+  let reported = site.fill;
+  const report = () => {
+    reported = fillOfTank();
+    void after(10_000).then(report);
+  };
+  if (story.reportsFrom !== undefined) void after(story.reportsFrom * 1000).then(report);
   function note(word: string): void {
     cutOffIf(site.cannotSend.includes(word));
     log.push(word);
@@ -152,7 +162,12 @@ export async function runOnSite(requests: readonly (readonly ScriptedPlan[])[], 
       const ok = await (tasks.get(vmid)?.end.promise ?? true);
       cutOffIf(site.isApiDown);
       if (ok) log.push(`+${vmid}`);
-      return { ok, exit: ok ? 'OK' : 'interrupted by signal', warnings: 0 } as TaskResult;
+      return {
+        ok,
+        exit: ok ? 'OK' : 'interrupted by signal',
+        warnings: 0,
+        killed: !ok && site.killsOnStop,
+      } as TaskResult;
     },
     async probe(probe: Probe) {
       cutOffIf(site.isApiDown);
@@ -176,7 +191,8 @@ export async function runOnSite(requests: readonly (readonly ScriptedPlan[])[], 
     async storages() {
       cutOffIf(site.areStoragesUnread);
       const tank = { id: 'tank', type: 'lvmthin', content: ['rootdir'], active: true, shared: false, total: 100 * GIB };
-      return [{ ...tank, free: (100 - fillOfTank()) * GIB }];
+      const fill = fillOfTank();
+      return [{ ...tank, free: (100 - (story.reportsFrom === undefined ? fill : reported)) * GIB }];
     },
     async backupGuest(_node: string, volid: string) {
       cutOffIf(site.isBackupUnread);

@@ -45,7 +45,7 @@ test.each<[string, RegExp, typeof FILE, ...Given[]]>([
   ['is only warned of on ZFS without SSH', /^The restored.*unknown/, FILE, tank('zfspool', 10)],
   ['and if the node does not answer', /^The restored.*unknown/, FILE, tank('zfspool', 10), ssh({ zfsSnapshots: async () => failure() })],
   ['needs no warning where today’s room is enough', FITS, ON_SERVER, tank('lvmthin', 210)],
-  ['is told where the run stops', /stops the restore at 99.?%\. The guest then has no disks/, ON_SERVER, tank('lvmthin', 209)],
+  ['is told where the run stops', /tries to stop the restore in time: at 99.?%, or sooner if it fills fast\. The guest then has no disks/, ON_SERVER, tank('lvmthin', 209)],
   ['comes back after a failed restore into the last room', /^The restored/, FILE, tank('lvmthin', 161), disks(200, {})],
   ['but not where the run would surely stop it', /^refused: .*at least 150 GiB/, FILE, tank('lvmthin', 159), disks(200, {})],
   ['also from a Backup Server', /^The restored/, ON_SERVER, tank('lvmthin', 30), disks(200, {})],

@@ -1,12 +1,15 @@
 import { expect, test } from 'vitest';
 import {
+  describeFillLimit,
   judgeRestoreRoom,
   leastDataOf,
   needOfRestore,
   OVERWRITE_FILL_LIMIT,
   type RoomVerdict,
+  roomForRestores,
   storageOfRestoredDisk,
 } from '../../../../src/core/backups/restore-room.ts';
+import { GIB } from '../../../../src/core/basics/byte-units.ts';
 import type { Storage } from '../../../../src/core/cluster/cluster.ts';
 
 const [FILE, VM_ON_SERVER, CT_ON_SERVER] = ['nas:backup/a.vma.zst', 'pbs:backup/vm/1/x', 'pbs:backup/ct/1/x'];
@@ -41,3 +44,17 @@ test.each<[Record<string, string>, string]>([
 ])('with the parameters %o, a disk goes to %s', (params, storage) => {
   expect(storageOfRestoredDisk(params, { key: 'rootfs', storage: 'own' } as never)).toBe(storage);
 });
+
+test.each<[number, number | undefined, number, RegExp]>([
+  [100, undefined, 5, /at 95.%/],
+  [1024, undefined, 51.2, /at 95.%/],
+  [4000, undefined, 51.2, /with 51.*GiB left/],
+  [40_000, OVERWRITE_FILL_LIMIT, 10.24, /with 10.*GiB left/],
+])(
+  'a thin storage of %d GiB, with the limit %s, keeps %d GiB free, and the plan says so',
+  (size, limit, kept, says) => {
+    const storage = { type: 'zfspool', free: 100 * GIB, total: size * GIB } as Storage;
+    expect(roomForRestores(storage, limit)! / GIB).toBeCloseTo(100 - kept);
+    expect(describeFillLimit(storage, limit)).toMatch(says);
+  },
+);

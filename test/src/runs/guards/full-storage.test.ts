@@ -12,6 +12,7 @@ const restore = (more: Partial<WritingRestore> = {}): WritingRestore => ({
   ...more,
 });
 const OVERWRITE = restore({ kind: 'overwrite' });
+const WARNED = restore({ mayNotFit: true });
 const beside = (other: Partial<WritingRestore>, percent = 95) => ({ ...at(percent), others: [restore(other)] });
 
 // biome-ignore format: this is a table
@@ -34,6 +35,11 @@ test.each<[string, WritingRestore, Partial<FillScene>, boolean]>([
   ['a restore beside a smaller test', restore({ mayNotFit: true }), beside({ kind: 'test', fullSize: 1 }), false],
   ['a test beside a larger restore', restore({ kind: 'test' }), beside({ fullSize: 11, mayNotFit: true }), true],
   ['a restore beside a larger overwrite', restore(), beside({ kind: 'overwrite', fullSize: 11 }), true],
+  ['one that may not fit, with less free than twice the last growth', WARNED, { ...at(80), lastAdded: 101 }, true],
+  ['one that may not fit, with just twice that free', WARNED, { ...at(80), lastAdded: 100 }, false],
+  ['a fast one that fits', restore(), { ...at(80), lastAdded: 101 }, false],
+  ['a fast overwrite that may not fit', { ...OVERWRITE, mayNotFit: true }, { ...at(80), lastAdded: 101 }, true],
+  ['a fast one on thick LVM', WARNED, { ...at(80, { type: 'lvm' }), lastAdded: 101 }, false],
 ])('whether %s must stop', (_, own, scene, mustStop) => {
-  expect(mustStopForRoom(own, { ...at(0), others: [], isRoomComing: false, hasGrown: true, ...scene })).toBe(mustStop);
+  expect(mustStopForRoom(own, { ...at(0), others: [], isRoomComing: false, hasGrown: true, lastAdded: 0, ...scene })).toBe(mustStop);
 });

@@ -6,7 +6,7 @@ const NO_ROOM = { state: 'failed', result: 'storage-full', note: 'no room' } as 
 // biome-ignore format: this is a table
 test.each<[string, SiteGuest, SiteStory, string, string, RegExp]>([
   ['all fit', { vmid: 1 }, {}, 'restore1 +1 start1 restore2 +2 start2', 'done', /^$/],
-  ['one is stopped for lack of room, and the next goes on', { vmid: 1, writes: 60 }, {}, 'restore1 stop1 restore2 +2 start2', 'failed', /^1 of 4 steps.*\nRestoring.*tank of ovh1 was 95/],
+  ['one is stopped for lack of room, and the next goes on', { vmid: 1, writes: 60 }, {}, 'restore1 stop1 restore2 +2 start2', 'failed', /^1 of 4 steps.*\nRestoring.*tank of ovh1 had only 5.GiB/],
   ['a process that resumes the run goes on too', { vmid: 1 }, { rows: [NO_ROOM] }, 'restore2 +2 start2', 'failed', /no room/],
   ['any other failure ends the run', { vmid: 1 }, { refuses: ['restore1'] }, 'restore1', 'failed', /failed: refused/],
 ])('in a list of restores, %s', async (_, first, story, log, state, note) => {

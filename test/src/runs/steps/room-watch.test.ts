@@ -5,11 +5,13 @@ import { copyPlan, overwritePlan, recoveryPlan, runOnSite, type SiteStory } from
 /** The storage is half full, and each restore writes for ten minutes. */
 
 type Requests = Parameters<typeof runOnSite>[0];
+type Row = [string, Requests, SiteStory, string, number];
+const FAST = { seconds: 100, mayNotFit: true };
 const writing = (vmid: number, writes: number, more = {}) => ({ vmid, writes, seconds: 600, ...more });
 const stops = (log: string) => (log.match(/stop\d/g) ?? []).join(' ');
 
 // biome-ignore format: this is a table
-test.each<[string, Requests, SiteStory, string, number]>([
+test.each<Row>([
   ['a restore that stays below 95 % goes on', [[copyPlan(writing(1, 44))]], {}, '', 94],
   ['one that reaches it is stopped', [[copyPlan(writing(1, 60))]], {}, 'stop1', 95.5],
   ['an overwrite goes on beyond it', [[overwritePlan(writing(1, 48))]], {}, '', 98],
@@ -30,9 +32,19 @@ test.each<[string, Requests, SiteStory, string, number]>([
   ['a storage that is not reported for a while is measured again', [[copyPlan(writing(1, 60))]], { areStoragesUnread: true, at: { 60: { areStoragesUnread: false } } }, 'stop1', 95.5],
   ['a recovery goes on with its other guests', [[recoveryPlan(writing(1, 40)), recoveryPlan(writing(2, 30))]], {}, 'stop1', 95.6],
   ['a stop that does not arrive is sent again', [[copyPlan(writing(1, 60))]], { cannotSend: ['stop1'], at: { 460: { cannotSend: [] } } }, 'stop1', 96.5],
+  ...[1, 4, 6, 9].map((reportsFrom): Row => [`a fast one is stopped before the pool is full, with reports from second ${reportsFrom}`, [[copyPlan(writing(1, 100, FAST))]], { reportsFrom }, 'stop1', 96]),
+  ['also if the first report is the last in time', [[copyPlan(writing(1, 100, FAST))]], { reportsFrom: 4.9, fill: 86 }, 'stop1', 92],
+  ['a fast one that fits goes on', [[copyPlan(writing(1, 44, { seconds: 44 }))]], { reportsFrom: 1 }, '', 94],
+  ['what was written while nothing was reported is not taken for one report', [[copyPlan(writing(1, 44, { mayNotFit: true }))]], { at: { 10: { areStoragesUnread: true }, 500: { areStoragesUnread: false } } }, '', 94],
 ])('%s', async (_, requests, story, stopped, mostPercent) => {
   const { fullest, log, note } = await runOnSite(requests, story);
   expect(stops(log)).toBe(stopped);
   expect(fullest).toBeLessThanOrEqual(mostPercent);
-  expect(note).toMatch(stopped ? /Bascule stopped the restore, since tank of ovh1 was 9[59].?% full/ : /^$/);
+  expect(note).toMatch(stopped ? /Bascule stopped the restore, since tank of ovh1 had only [\d.]+.[GM]iB of 100.GiB free/ : /^$/);
+  expect(note).not.toContain('may have stayed');
+});
+
+test('the disk of a restore that Proxmox had to kill may have stayed, and the note says where to look', async () => {
+  const { note } = await runOnSite([[copyPlan(writing(1, 60))]], { killsOnStop: true });
+  expect(note).toMatch(/disk may have stayed.*storage space node:ovh1 storage:tank/);
 });
