@@ -27,11 +27,12 @@ function toIncident(row: Tables['incidents']): Incident {
 /** The newest incidents come first. */
 export async function listStoredIncidents(
   db: Kysely<Tables>,
-  { cluster, states, since, limit }: IncidentFilter,
+  { cluster, kind, states, since, limit }: IncidentFilter,
 ): Promise<readonly Incident[]> {
   let query = db.selectFrom('incidents').selectAll().orderBy('opened_at', 'desc').orderBy('id');
   if (limit !== undefined) query = query.limit(limit);
   if (cluster !== undefined) query = query.where('cluster', '=', storableText(cluster));
+  if (kind !== undefined) query = query.where('incident_json', 'like', `%"kind":${JSON.stringify(kind)}%`);
   if (states !== undefined) query = query.where('state', 'in', states);
   if (since !== undefined) query = query.where('changed_at', '>=', since);
   return (await query.execute()).map(toIncident);

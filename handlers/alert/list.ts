@@ -2,15 +2,15 @@ import { exceptionLines } from '../../src/core/alerts/exception-text.ts';
 import { expectedOffersInAnswer, offersForEach } from '../../src/core/alerts/expected-offer.ts';
 import { alertSince, type Incident, withoutAges } from '../../src/core/alerts/incident.ts';
 import { keepOffText } from '../../src/core/alerts/keep-off.ts';
-import { isError } from '../../src/core/alerts/open-errors.ts';
+import { readOpenAlerts, SEVERITIES_WORST_FIRST } from '../../src/core/alerts/open-alerts.ts';
 import { checkedLines, type OutcomeSummary, summarizeOutcomes } from '../../src/core/alerts/outcome-text.ts';
+import { isError } from '../../src/core/alerts/severity.ts';
 import type { CardText, Tone } from '../../src/core/chat/card.ts';
 import { ALL_CLUSTERS, defineCommand } from '../../src/core/commands/command.ts';
 import { asCode, cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { inQuotes } from '../../src/core/text/parts.ts';
 import { choiceOption, clusterOption, optional } from '../options/index.ts';
-import { readOpenAlerts, SEVERITIES_WORST_FIRST } from './open/worst-first.ts';
 
 const MAX_LISTED = 50;
 /** The end of a list longer than this may be cut off, so its next step stands right below the worst problem. */
@@ -34,10 +34,10 @@ export const alertList = defineCommand({
     const named = typed === ALL_CLUSTERS && !configured.includes(typed) ? undefined : typed;
     const filter = named === undefined ? {} : { cluster: named };
     const clusters = configured.filter((name) => named === undefined || name === named);
-    const { open, keepOff, expected, exceptions } = await readOpenAlerts(alerts, clusters, filter);
+    const { all, open, keepOff, expected, exceptions } = await readOpenAlerts(alerts, clusters, filter);
     const resolved =
       options.state === 'all' ? await alerts.list({ ...filter, states: ['resolved'], limit: MAX_LISTED + 1 }) : [];
-    const incidents = [...open, ...resolved].slice(0, MAX_LISTED);
+    const incidents = [...all, ...resolved].slice(0, MAX_LISTED);
     const titled = await Promise.all(
       incidents.map(async (incident) => ({ incident, title: (await alerts.card(withoutAges(incident))).title })),
     );
@@ -56,25 +56,25 @@ export const alertList = defineCommand({
     const listed = titled.map(({ incident, title }) =>
       incidentLine(incident, title, { showsAllClusters, nameOf, now: clock.now(), zone }),
     );
-    const [worst] = incidents;
+    const worst = incidents.find(({ isOfHiddenCluster }) => !isOfHiddenCluster);
     const next = worst ? [cardText`Next: ${asCode(`${root}alert show id:${worst.id}`)}`] : [];
     const isLong = listed.length > SHORT_LIST;
     const lines = [...listed.slice(0, 1), ...keepOff.map((order) => keepOffText(order))];
     if (isLong) lines.push(...next);
     lines.push(...listed.slice(1));
-    if (open.length > MAX_LISTED) lines.push(`and ${open.length - MAX_LISTED} more, none of them worse`);
+    if (all.length > MAX_LISTED) lines.push(`and ${all.length - MAX_LISTED} more, none of them worse`);
     if (resolved.some((one) => !incidents.includes(one))) lines.push('Older resolved alerts are not shown.');
-    lines.push(...(showsAllClusters ? clusterSummaryLines(judged, open) : judged.flatMap(({ doubts }) => doubts)));
+    lines.push(...(showsAllClusters ? clusterSummaryLines(judged, all) : judged.flatMap(({ doubts }) => doubts)));
     lines.push(...checkedLines(judged.map(({ counts }) => counts)));
     lines.push(...expected, ...exceptionLines(exceptions, { now: clock.now(), zone, nameOf }));
     if (!isLong) lines.push(...next);
 
     const offers = mayRun('alert silence') ? offersForEach(open, expectedOffersInAnswer) : [];
-    const details = judged.flatMap(({ unchecked }) => unchecked);
+    const details = judged.flatMap(({ unchecked, uncompared }) => [...unchecked, ...uncompared]);
     const card = {
       ...(details.length > 0 && { details }),
-      title: titleOf(open, judged),
-      tone: toneOf(open, judged),
+      title: titleOf(all, judged),
+      tone: toneOf(all, judged),
       lines,
       ...(offers.length > 0 && { offers }),
     };
@@ -116,6 +116,7 @@ function incidentLine(
   { showsAllClusters, nameOf, now, zone }: LineContext,
 ): CardText {
   const { id, severity } = incident;
+  if (incident.isOfHiddenCluster) return `${title}: ${severity}`;
   const state = describeState(incident, now, nameOf);
   const about: string[] = [severity];
   if (showsAllClusters) about.push(`cluster ${incident.cluster}`);

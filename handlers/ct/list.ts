@@ -1,3 +1,4 @@
+import { GUESTS } from '../../src/core/alerts/subjects.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { guestFilterOptions, listGuests, listLastSeenGuests } from '../guest/list-and-show.ts';
 
@@ -10,6 +11,7 @@ export const ctList = defineCommand({
   action: 'ct.list',
   aliases: ['ct', 'ct ls', 'cts', 'lxc', 'lxc ls', 'pct list'],
   risk: 'read',
+  answersFor: GUESTS,
   everyCluster: 'rows',
   answer: (filter, context) => listGuests('lxc', filter, context),
   answerFromMemory: (filter, seen, context) => listLastSeenGuests('lxc', filter, seen, context),

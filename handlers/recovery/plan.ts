@@ -1,3 +1,4 @@
+import { RECOVERY } from '../../src/core/alerts/subjects.ts';
 import type { Card } from '../../src/core/chat/card.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { lastSeenCopies } from '../cluster/last-seen/cards.ts';
@@ -16,6 +17,7 @@ export const recoveryPlan = defineCommand({
   options: {},
   action: 'recovery.plan',
   risk: 'read',
+  answersFor: RECOVERY,
   answer: async (_options, context): Promise<Card> => {
     const { alerts, asker, may, reader } = context;
     const systems = may('system.show') ? await alerts.systems(reader.name) : [];

@@ -1,3 +1,4 @@
+import { GUESTS } from '../../src/core/alerts/subjects.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { guestFilterOptions, listGuests, listLastSeenGuests } from '../guest/list-and-show.ts';
 
@@ -10,6 +11,7 @@ export const vmList = defineCommand({
   action: 'vm.list',
   aliases: ['vm', 'vm ls', 'vms', 'qm list'],
   risk: 'read',
+  answersFor: GUESTS,
   everyCluster: 'rows',
   answer: (filter, context) => listGuests('qemu', filter, context),
   answerFromMemory: (filter, seen, context) => listLastSeenGuests('qemu', filter, seen, context),

@@ -1,8 +1,8 @@
+import { ONE_GUEST } from '../../src/core/alerts/subjects.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { graphOption } from '../cards/graphs.ts';
-import { lastSeenGuestCard } from '../cluster/last-seen/cards.ts';
 import { findByAddress, orAddress } from '../guest/by-address.ts';
-import { showGuest } from '../guest/list-and-show.ts';
+import { showGuest, showLastSeenGuest } from '../guest/list-and-show.ts';
 import { vmOption } from '../options/index.ts';
 
 export const vmShow = defineCommand({
@@ -14,8 +14,9 @@ export const vmShow = defineCommand({
   action: 'vm.show',
   aliases: ['qm config {vmid}', 'qm status {vmid}', 'qm show {vmid}'],
   risk: 'read',
+  answersFor: ONE_GUEST,
   private: true,
   answer: ({ vmid, graph: period }, context) => showGuest('qemu', vmid, period, context),
   findByAddress,
-  answerFromMemory: ({ vmid }, seen, context) => lastSeenGuestCard(seen.findGuest(vmid, 'qemu'), seen, context),
+  answerFromMemory: ({ vmid }, seen, context) => showLastSeenGuest('qemu', vmid, seen, context),
 });

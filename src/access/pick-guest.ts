@@ -20,7 +20,10 @@ export const describeNotFound = (kind: string, wanted: string): string =>
   `No ${kind} ${/^\d+$/.test(wanted) ? 'with the number' : 'named'} ${wanted} was found`;
 
 /** The guests that somebody may mean by a number or a name. */
-export function guestsCalled<G extends Guest>(guests: readonly G[], wanted: string): readonly G[] {
+export function guestsCalled<G extends Pick<Guest, 'vmid' | 'name'>>(
+  guests: readonly G[],
+  wanted: string,
+): readonly G[] {
   const typed = wanted.trim().toLowerCase();
   const named = guests.filter((guest) => String(guest.vmid) === typed || guest.name.toLowerCase() === typed);
   // A guest may be called vm101, so other spellings of a number count only where no name matches.

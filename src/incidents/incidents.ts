@@ -31,6 +31,7 @@ import { isNoteOnCopies, loadAlertsOfNotes } from './failover/alert-copies.ts';
 import { dueReceiveNews, withVerdictOnReceive } from './failover/ended-receive.ts';
 import { isExisting, MonitoringStarted } from './first-card/monitoring-started.ts';
 import { FLAP_WINDOW_MS, type GroupedNews, groupNewsInSteps } from './grouping/grouping.ts';
+import { readGuestsNowhere } from './guests-nowhere.ts';
 import { bearsOnResults, KeepOffOrders } from './keep-off-orders.ts';
 import { readAbsences, readExceptions } from './muting/exception-sources.ts';
 import { withRepeats } from './muting/mutes.ts';
@@ -83,7 +84,7 @@ interface BatchSituation extends NewsBatch {
  * who acknowledged it, which reminders were sent, and when the next daily report is due. Only the leader does this work.
  * `muting/stages.ts` lists the way of an alert.
  */
-export class Incidents implements Omit<AlertReader, 'systems'> {
+export class Incidents implements Omit<AlertReader, 'systems' | 'ofTwins'> {
   readonly #parts: IncidentsParts;
   readonly #messages: IncidentMessages;
   readonly #orders: KeepOffOrders;
@@ -398,6 +399,10 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   async outcomes(cluster: string) {
     const open = await this.list({ cluster, states: ['open'] });
     return currentOutcomes(this.#parts, cluster, open, await this.exceptions(cluster));
+  }
+
+  guestsNowhere(cluster: string, listed?: readonly number[]) {
+    return readGuestsNowhere(this.#parts, cluster, listed);
   }
 
   async hasAgentAnswered(cluster: string, vmid: number) {

@@ -17,6 +17,10 @@ export interface MonitoredScene extends CardScene {
   readonly outcomes: readonly ShownOutcome[];
   /** The counts of backups cover all guests, so they are only for somebody who sees all. */
   readonly showsCounts: boolean;
+  /** An open alert says that the server does not answer, or refuses the bot. */
+  readonly isSilent?: boolean;
+  /** Whether the team has said that the server, or this datastore, may be away. */
+  readonly mayBeAway?: (datastore?: string) => boolean;
   readonly prunedByCluster?: (datastore: string) => PrunedByCluster;
 }
 
@@ -25,12 +29,13 @@ export function describeMonitoredServer(
   report: BackupServerReport | undefined,
   scene: MonitoredScene,
 ): ServerPart {
+  const isMissed = scene.isSilent === true && !scene.mayBeAway?.();
   if (report?.readAt === undefined) {
     const lines = [`UNKNOWN: monitoring has not read ${name}. If that lasts, an admin runs bascule doctor.`];
-    return { name, lines, rows: [], problems: 0, hasUnknown: true };
+    return { name, lines, rows: [], problems: Number(isMissed), hasUnknown: true };
   }
   const { datastores, readAt, seesAllDatastores } = report;
-  const isStale = scene.now - readAt > STALE_AFTER;
+  const isStale = scene.isSilent === true || scene.now - readAt > STALE_AFTER;
   const lines = datastores.flatMap((datastore) => describeDatastore(datastore, scene));
   if (isStale) lines.unshift(`${name} last answered ${formatAge(scene.now - readAt)} ago. This is how it was then.`);
   if (!seesAllDatastores) lines.push(`Other datastores of ${name} are UNKNOWN: the token may not see all.`);
@@ -42,12 +47,14 @@ export function describeMonitoredServer(
   );
   const hasGap = ({ state, unknownJobs }: DatastoreReport) =>
     state === 'hidden' || (state !== 'unmounted' && (state === 'closed' || unknownJobs.length > 0));
-  const hasProblem = ({ room, verified }: DatastoreReport) => room?.isShort || (scene.showsCounts && verified?.failed);
+  const hasProblem = ({ name: datastore, state, room, verified }: DatastoreReport) =>
+    (state === 'closed' && !scene.mayBeAway?.(datastore)) || room?.isShort || (scene.showsCounts && verified?.failed);
   return {
     name,
     lines,
     rows,
-    problems: datastores.filter(hasProblem).length + rows.filter(({ isProblem }) => isProblem).length,
+    problems:
+      Number(isMissed) + datastores.filter(hasProblem).length + rows.filter(({ isProblem }) => isProblem).length,
     freesNoSpace: datastores.some(freesNoSpace),
     hasUnknown: isStale || !seesAllDatastores || datastores.some(hasGap) || rows.some(({ isUnknown }) => isUnknown),
   };
@@ -71,6 +78,8 @@ function describeDatastore(datastore: DatastoreReport, scene: MonitoredScene): r
   const level = room ? `${isOnS3 ? 'on S3, its local cache is ' : ''}${describeRoom(room, scene)}` : 'room UNKNOWN';
   const lines = [`Datastore ${name}: ${state === 'open' ? level : STATES[state]}.`];
   if (state === 'hidden') return lines;
+  if (state === 'closed' && room)
+    lines.push(`It was last read ${formatAge(scene.now - room.at)} ago. This is how it was then.`);
   if (scene.showsCounts)
     lines.push(
       verified ? describeShare(verified, scene) : 'Its verified backups are not counted yet; that is done daily.',

@@ -1,12 +1,12 @@
 import { formatCommandLine, type ParsedCommand } from '../../commands/parse.ts';
 import { CLUSTER_OPTION } from '../../commands/registry.ts';
 import { toMs } from '../../core/basics/time-units.ts';
-import type { Card, Table } from '../../core/chat/card.ts';
+import type { Card, CardText, Table } from '../../core/chat/card.ts';
 import { type Clock, systemClock } from '../../core/clock.ts';
-import { type CardWithOffers, type ReadCommand, shownCommandName } from '../../core/commands/command.ts';
+import { type Answer, type CardWithOffers, type ReadCommand, shownCommandName } from '../../core/commands/command.ts';
 import { Failed, plainFailure } from '../../core/failure.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
-import { countOf, listAtMost } from '../../core/text/format.ts';
+import { countOf, linesAtMost, listAtMost } from '../../core/text/format.ts';
 import { within } from '../../core/waiting/within.ts';
 import { MAX_CLUSTER_BUTTONS } from '../targets/which-cluster.ts';
 
@@ -16,9 +16,10 @@ const TIMEOUT = 6;
 const FEW_CLUSTERS = 4;
 /** A chat may cut a longer table, so that the last clusters would not be on the card at all without their lines. */
 const SHORT_TABLE_ROWS = 50;
+const MAX_HEADLINES = 8;
 
 /** What is kept of one cluster's own answer. */
-interface ClusterSummary extends Pick<Card, 'tone' | 'table' | 'private'> {
+interface ClusterSummary extends Pick<Answer, 'tone' | 'table' | 'private' | 'headlines'> {
   readonly cluster: string;
   readonly text: string;
 }
@@ -27,7 +28,7 @@ interface ClusterSummary extends Pick<Card, 'tone' | 'table' | 'private'> {
 export async function askEveryCluster(
   { command, options }: ParsedCommand & { readonly command: ReadCommand },
   clusters: readonly string[],
-  answer: (cluster: string) => Promise<CardWithOffers>,
+  answer: (cluster: string) => Promise<Answer>,
   root: string,
   clock: Clock = systemClock,
 ): Promise<CardWithOffers> {
@@ -50,7 +51,7 @@ export async function askEveryCluster(
   return {
     title,
     tone: sorted[0]?.tone ?? 'plain',
-    lines: linesOf(sorted.filter((one) => !isLeftToTable(one))),
+    lines: [...linesOf(sorted.filter((one) => !isLeftToTable(one))), ...headlinesOf(sorted)],
     table,
     hints: [cardText`One cluster in full: ${asCode(root + inFull)}`],
     offers: sorted.slice(0, MAX_CLUSTER_BUTTONS).map(({ cluster }) => ({
@@ -78,6 +79,14 @@ function linesOf(summaries: readonly ClusterSummary[]): string[] {
   });
 }
 
+/** What is wrong in each cluster, as far as there is room. */
+function headlinesOf(worstFirst: readonly ClusterSummary[]): readonly CardText[] {
+  const lines = worstFirst.flatMap(({ cluster, headlines = [] }) =>
+    headlines.map((line) => cardText`${cluster}: ${line}`),
+  );
+  return linesAtMost(lines, MAX_HEADLINES);
+}
+
 /** The cluster is the third column, since the first two are the heading of a row in chat. */
 function joinTables(summaries: readonly ClusterSummary[]): Table | undefined {
   const columns = summaries[0]?.table?.columns;
@@ -96,16 +105,12 @@ function joinTables(summaries: readonly ClusterSummary[]): Table | undefined {
   };
 }
 
-async function summarize(
-  cluster: string,
-  answer: () => Promise<CardWithOffers>,
-  clock: Clock,
-): Promise<ClusterSummary> {
+async function summarize(cluster: string, answer: () => Promise<Answer>, clock: Clock): Promise<ClusterSummary> {
   try {
     const card = await within(toMs(TIMEOUT), answer(), clock);
     if (!card) return { cluster, tone: 'bad', text: `No answer. It took longer than ${TIMEOUT} s` };
-    const { title, tone, table } = card;
-    return { cluster, tone, table, private: card.private, text: withoutClusterName(title, cluster) };
+    const { title, tone, table, headlines } = card;
+    return { cluster, tone, table, headlines, private: card.private, text: withoutClusterName(title, cluster) };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     const { kind, sent, why } = plainFailure(error.failure);

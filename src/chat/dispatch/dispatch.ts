@@ -15,6 +15,7 @@ import { FailedWithButtons, keepingSetTime, storeRefusalButtons } from '../butto
 import type { ChatParts } from '../dependencies.ts';
 import { assertRolesKnownUnlessStopping } from '../refusals/command-guards.ts';
 import { withLinkToNamedGuest } from '../refusals/guest-link.ts';
+import { explainGuestNowhere } from '../refusals/guest-nowhere.ts';
 import { refuseMoveToOtherCluster } from '../refusals/move-to-other-cluster.ts';
 import type { RateLimits } from '../refusals/rate-limits.ts';
 import { obstacleToCommand, refusalForSetup } from '../refusals/setup-refusal.ts';
@@ -57,7 +58,8 @@ export class CommandDispatcher {
       if ('actOnAlerts' in command) return await runAlertCommand(command, asked, tools);
       if ('switchMode' in command) return await runSwitchCommand(command, asked, tools);
       return await runReadCommand(command, asked, tools);
-    } catch (error) {
+    } catch (thrown) {
+      const error = await explainGuestNowhere(thrown, asked, this.#contexts);
       if (!(error instanceof Failed)) throw error;
       throw await this.#recordFailure(error, asked);
     }

@@ -35,7 +35,13 @@ import { readScheduleMemory } from '../../core/store/schedule-memory.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { WAS_NOT_RUN } from '../../core/text/common-words.ts';
 import { inSlices } from '../../core/waiting/slices.ts';
-import { concernsHiddenGuests, visibleIncident, visibleOutcomes } from '../../incidents/visible-incident.ts';
+import { readAlertsOfTwins } from '../../incidents/other-cluster.ts';
+import {
+  concernsHiddenGuests,
+  visibleIncident,
+  visibleNowhere,
+  visibleOutcomes,
+} from '../../incidents/visible-incident.ts';
 import { visibleSystemReport } from '../../incidents/visible-system-report.ts';
 import { commandPrefixAt } from '../../requests/planning.ts';
 import { personalMenu } from '../answers/personal-menu.ts';
@@ -91,7 +97,7 @@ export class HandlerContexts {
 
   /** The incidents of the clusters that this person may see, without what they say of hidden guests. */
   alerts(person: Person, place: ChatPlace): AlertReader {
-    const { incidents } = this.#parts;
+    const { clusters, incidents, store } = this.#parts;
     const viewer = viewerOf(person, place, this.#parts);
     const clusterNames = lazy(() => this.visibleClusters(person, place));
     const redact = async (incident: Incident) => {
@@ -110,6 +116,19 @@ export class HandlerContexts {
             return redacted;
           },
         ),
+      async ofTwins(names) {
+        const found = clusters.size > 1 ? await readAlertsOfTwins(store, names) : [];
+        const marked = found.map(
+          ({ alert, raisedIn }): Incident =>
+            clusterNames().includes(raisedIn) ? alert : { ...alert, isOfHiddenCluster: true },
+        );
+        return (await Promise.all(marked.map(redact))).filter((alert) => alert !== undefined);
+      },
+      async guestsNowhere(cluster, listed) {
+        const guests = await incidents.guestsNowhere(cluster, listed);
+        if (guests.length === 0) return guests;
+        return visibleNowhere(guests, await viewer.sight(cluster), (name) => clusterNames().includes(name));
+      },
       get: async (id) => (await redact(await incidents.get(id))) ?? incidents.failNotFound(id),
       card: (incident) => incidents.card(incident),
       async silences(cluster) {

@@ -14,9 +14,13 @@ export const isAboutPastEvent = (alert: Pick<Incident, 'news'>): boolean =>
       // A later release has raised it, and no detector of this one will end it.
       !isKnownKind(kind) ||
       kindHasTrait(kind, 'failedRun') ||
-      isKind(kind, 'backup-succeeded-with-warnings', 'guest-out-of-memory') ||
-      (kindHasTrait(kind, 'oneOff') && facts?.disk === undefined && !facts?.stillDown),
+      isOver({ kind, facts }),
   );
+
+/** It has happened, and nothing is still wrong because of it. After a failed backup, the backup is still missing. */
+export const isOver = ({ kind, facts }: Pick<News, 'kind' | 'facts'>): boolean =>
+  isKind(kind, 'backup-succeeded-with-warnings', 'guest-out-of-memory') ||
+  (kindHasTrait(kind, 'oneOff') && facts?.disk === undefined && !facts?.stillDown);
 
 /**
  * Ends a problem that no detector will end. Its page is resolved, its card turns grey and gives the reason, and nobody is

@@ -5,6 +5,7 @@ import { toMs } from '../basics/time-units.ts';
 import type { Card } from '../chat/card.ts';
 import { parseStamp } from '../plans/plan.ts';
 import { endStampSchema, type KeptRecord, type KeptRecords } from '../store/kept-records.ts';
+import type { GuestNowhere } from '../store/set-aside.ts';
 import type { SystemReport } from '../systems/systems.ts';
 import { cardTextParts } from '../text/card-text.ts';
 import { listAtMost } from '../text/format.ts';
@@ -59,6 +60,8 @@ export interface Incident {
   readonly escalations?: readonly Escalation[];
   /** The lines of its thread that ask people to do something. They are corrected when that is no longer right. */
   readonly advising?: readonly AdviceLine[];
+  /** A twins' alert as the other twin's cluster sees it, for a reader who cannot open it. This is never stored. */
+  readonly isOfHiddenCluster?: true;
 }
 
 /** These points of an alert have notified nobody, because people are taken to know of them. */
@@ -219,7 +222,9 @@ export function describeSilence({ node, vmid, storage, datastore, job, alerts, k
 }
 
 export interface IncidentFilter {
-  readonly cluster?: string;
+  readonly cluster?: string | undefined;
+  /** Only incidents with news of this kind match. */
+  readonly kind?: NewsKind;
   readonly states?: readonly Incident['state'][];
   /** Only incidents that changed at this time or later match. It is in epoch milliseconds. */
   readonly since?: number;
@@ -231,6 +236,10 @@ export interface IncidentFilter {
 export interface AlertReader {
   /** The newest comes first. */
   list(filter: IncidentFilter): Promise<readonly Incident[]>;
+  /** The open alerts that other clusters have raised about twins of guests in these, worded as if they were their own. */
+  ofTwins(clusters: readonly string[]): Promise<readonly Incident[]>;
+  /** The guests that are set aside here, and exist in no cluster. `listed` are the vmids that it has just listed. */
+  guestsNowhere(cluster: string, listed?: readonly number[]): Promise<readonly GuestNowhere[]>;
   /** It throws `not-found` with a hint. */
   get(id: string): Promise<Incident>;
   /** The card of an incident, without its buttons. */

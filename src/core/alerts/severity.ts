@@ -5,3 +5,5 @@ export type Severity = (typeof SEVERITIES)[number];
 export const severityRank = (severity: Severity): number => SEVERITIES.indexOf(severity);
 
 export const exceeds = (severity: Severity, limit: Severity): boolean => severityRank(severity) > severityRank(limit);
+
+export const isError = ({ severity }: { readonly severity: Severity }): boolean => exceeds(severity, 'warning');

@@ -53,6 +53,8 @@ export interface LastSeenGuest extends Guest {
   readonly downWith?: string;
   /** Its place in the start order of its node, if it has one and monitoring reads its config. */
   readonly startup?: number;
+  /** In lower case. They are known only on a site with several clusters, once its config has been read. */
+  readonly macs?: readonly string[];
 }
 
 /** What commands may ask monitoring about a cluster, without waiting for that cluster. */

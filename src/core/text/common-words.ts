@@ -17,3 +17,5 @@ export const BACKUP_FAILED = 'Backup FAILED';
 export const NODE_UNREACHABLE = 'Node UNREACHABLE';
 export const MONITORING_STARTED = 'Monitoring started';
 export const QUORUM_OK = 'Quorum OK';
+/** It stands for that beside an alert about a link, a vote or the QDevice. */
+export const QUORUM_HOLDS = 'Quorum holds';

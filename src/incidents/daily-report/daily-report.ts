@@ -18,13 +18,15 @@ import { placeKey, sightAt } from '../../messages/places.ts';
 import type { BackupNightRecorder } from '../backup-nights.ts';
 import { backupTestsOf } from '../backups/restore-tests.ts';
 import { nextTimeOfDay } from '../daylight-saving.ts';
+import { readGuestsNowhere } from '../guests-nowhere.ts';
 import type { KeepOffOrders } from '../keep-off-orders.ts';
 import { readExceptions } from '../muting/exception-sources.ts';
 import type { CatchUp } from '../notifying/catch-up-after-start.ts';
+import { mayNameClusterAt, readAlertsOfTwins } from '../other-cluster.ts';
 import { awaitsOutcomes, currentOutcomes } from '../outcomes/current-outcomes.ts';
 import type { IncidentParts } from '../parts.ts';
 import { clusterAlertRoutes, oneRoutePerPlace } from '../routes.ts';
-import { visibleIncident, visibleOutcomes } from '../visible-incident.ts';
+import { visibleIncident, visibleNowhere, visibleOutcomes } from '../visible-incident.ts';
 import { type BackupTestResult, type DailyReportFacts, dailyReportCard, isWeeklyReportDay } from './card.ts';
 import { isOwnOrSilenced } from './guest-changes.ts';
 import { addToDailyNotes, type DailyNotes, dailyNotesSchema, emptyDailyNotes, notesAfterReport } from './notes.ts';
@@ -162,7 +164,9 @@ export class DailyReport {
   #inEachChannel(whole: DailyReportFacts, dueAt: number): readonly ReportPart[] {
     const routes = clusterAlertRoutes(this.#parts.config, whole.cluster).filter(({ digest }) => digest);
     return oneRoutePerPlace(routes).map(({ place }) => {
-      const visible = visibleFacts(whole, sightAt(this.#parts, whole.cluster, place));
+      const sight = sightAt(this.#parts, whole.cluster, place);
+      const mayName = (other: string) => other === whole.cluster || mayNameClusterAt(this.#parts.config, other, place);
+      const visible = { ...visibleFacts(whole, sight), nowhere: visibleNowhere(whole.nowhere ?? [], sight, mayName) };
       const scene = { ...visible, notes: { ...visible.notes, guestChanges: this.#guestChangesAt(whole, place) } };
       return { place, dueAt, scene, alone: dailyReportCard(scene) };
     });
@@ -182,12 +186,14 @@ export class DailyReport {
     const open = await store.incidents({ cluster, states: ['open'] });
     const resolved = await store.incidents({ cluster, states: ['resolved'], since: notes.since });
     const exceptions = await readExceptions(this.#parts, cluster);
+    const ofTwins = await readAlertsOfTwins(store, [cluster]);
     return {
       cluster,
       zone,
       now,
       notes,
-      incidents: [...open, ...resolved],
+      incidents: [...open, ...ofTwins.map(({ alert }) => alert), ...resolved],
+      nowhere: await readGuestsNowhere(this.#parts, cluster),
       exceptions,
       nameOf,
       isUnchecked: this.#catchUp.awaitsCheck(cluster),

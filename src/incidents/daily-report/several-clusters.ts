@@ -1,3 +1,4 @@
+import { describeNowhere } from '../../core/alerts/guests-nowhere.ts';
 import { alertSince, cardIdOf, isAboutSilentCluster } from '../../core/alerts/incident.ts';
 import { keepOffText } from '../../core/alerts/keep-off.ts';
 import { checkedLines } from '../../core/alerts/outcome-text.ts';
@@ -32,7 +33,7 @@ export function sharedReportCard(scenes: readonly [DailyReportFacts, ...DailyRep
   const reports = scenes.map((scene) => ({ ...reportSections(scene), scene }));
   const silent = reports.filter(isSilent);
   const answering = reports.filter((report) => !isSilent(report));
-  const doubtful = answering.filter(({ outcomes }) => outcomes.tone !== 'good');
+  const doubtful = answering.filter(({ outcomes, scene }) => outcomes.tone !== 'good' || scene.nowhere?.length);
   const healthy = answering.filter((one) => one.open.length + one.unproven.length === 0 && !doubtful.includes(one));
   // Alerts that share a card have one cause.
   const openCount = new Set(reports.flatMap(({ open }) => open.map(cardIdOf))).size;
@@ -41,19 +42,22 @@ export function sharedReportCard(scenes: readonly [DailyReportFacts, ...DailyRep
     ...withClusters(reports, ({ scene }) => (scene.keepOff ?? []).map((order) => keepOffText(order))),
     ...silentLines(silent),
     ...openLines(reports),
+    ...withClusters(reports, ({ scene }) => describeNowhere(scene.nowhere ?? [])),
     ...withClusters(answering, ({ outcomes }) => outcomes.doubts),
     ...withClusters(reports, ({ unproven }) => unproven),
-    ...withClusters(reports, ({ backups }) => (backups.hasProblems ? [backups.line] : [])),
     ...withClusters(reports, ({ remarks }) => remarks),
   ];
   const summary = [
     ...(healthy.length > 0 ? [`No open problems: ${namesOf(healthy)}`] : []),
     ...checkedLines(reports.map(({ outcomes }) => outcomes.counts)),
-    ...backupLines(reports),
     ...weeklyLines(reports.filter(({ scene }) => isWeeklyReportDay(scene.now, scene.zone))),
     ...(openCount > 0 ? [cardText`Next: ${asCode('{root}alert list')}`] : []),
   ];
-  const details = [...oldestCopies(reports), ...withClusters(reports, ({ history }) => history)];
+  const details = [
+    ...backupLines(reports),
+    ...oldestCopies(reports),
+    ...withClusters(reports, ({ history, outcomes }) => [...history, ...outcomes.uncompared]),
+  ];
 
   const unknown = silent.length > 0 ? `, ${silent.length} NOT answering` : '';
   const state =
@@ -104,12 +108,12 @@ function openLines(reports: readonly ClusterReport[]): readonly CardText[] {
   );
 }
 
-/** A cluster whose backups have problems has a line of its own among those. */
+/** A cluster whose backups had problems has a line of its own. */
 function backupLines(reports: readonly ClusterReport[]): readonly CardText[] {
   const calm = reports.filter(({ backups }) => !backups.hasProblems);
   const counted = calm.filter(({ backups }) => backups.backedUp > 0);
   const guests = counted.reduce((sum, { backups }) => sum + backups.backedUp, 0);
-  const others = withClusters(calm, (report) => (counted.includes(report) ? [] : [report.backups.line]));
+  const others = withClusters(reports, (report) => (counted.includes(report) ? [] : [report.backups.line]));
   if (counted.length === 0) return others;
   return [`Backups: ${countOf(guests, 'guest')} OK in ${countOf(counted.length, 'cluster')}`, ...others];
 }

@@ -34,6 +34,10 @@ test.each<[string, Partial<DatastoreReport>, Partial<MonitoredScene>, RegExp, nu
   ['has a job that found damage', withJob({ last: { result: 'damage', at: now } }), {}, /found DAMAGE/, 1, false],
   ['has a late job', {}, { outcomes: [lateness] }, /OK .*, but it was not started/, 1, false],
   ['has a job that is late as expected', {}, { outcomes: [{ ...lateness, isAccepted: true }] }, /\(expected\)/, 0, false],
+  ['is on a server that has gone silent', {}, { isSilent: true, now: now + 180 }, /last answered 3 min ago/, 1, true],
+  ['is on a server that may be off', {}, { isSilent: true, mayBeAway: () => true }, /last answered/, 0, true],
+  ['cannot be opened', { state: 'closed' }, { now: now + 180 }, /cannot be opened.*last read 3 min ago/s, 1, true],
+  ['may be closed', { state: 'closed' }, { mayBeAway: (name) => name === 'main' }, /cannot be opened/, 0, true],
   ['sleeps', {}, { now: now + DAY }, /last answered 1 d.* ago.*was due/s, 0, true],
 ])('a datastore that %s', (_name, fields, given, text, problems, hasUnknown) => {
   const datastores = [{ name: 'main', state: 'open' as const, room, verified, jobs: [verify], unknownJobs: [], ...fields }];

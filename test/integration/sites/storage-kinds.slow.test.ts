@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { lastNightOf } from '../../../adapters/simulator/cluster/demo-past.ts';
 import type { StorageSpec } from '../../../adapters/simulator/cluster/types.ts';
 import { SITE_WORLDS } from '../../../adapters/simulator/index.ts';
-import { isError } from '../../../src/core/alerts/open-errors.ts';
+import { isError } from '../../../src/core/alerts/severity.ts';
 import { GIB } from '../../../src/core/basics/byte-units.ts';
 import { letTimePass } from '../../support/fakes/small-site.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';

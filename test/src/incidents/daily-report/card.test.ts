@@ -5,9 +5,10 @@ import { agePart } from '../../../../src/core/text/parts.ts';
 import { dailyReportCard, isWeeklyReportDay } from '../../../../src/incidents/daily-report/card.ts';
 import { addToDailyNotes, emptyDailyNotes, notesAfterReport } from '../../../../src/incidents/daily-report/notes.ts';
 import { sharedReportCard } from '../../../../src/incidents/daily-report/several-clusters.ts';
+import { closedCard } from '../../../support/platforms/closed-card.ts';
 import { textOf } from '../alerts-without-chat.ts';
 import { news, of, T } from '../failover/failover-samples.ts';
-import { backup, HEALTHY, NOW, TONES } from '../outcomes/sample-outcomes.ts';
+import { backup, guest, HEALTHY, NOW, TONES } from '../outcomes/sample-outcomes.ts';
 
 const CALM = { cluster: 'off', zone: 'UTC', notes: emptyDailyNotes(0), incidents: [], nameOf: String };
 
@@ -33,8 +34,12 @@ test('the report names the oldest copies: what would be lost if everything faile
   };
   expect(dailyReportCard({ ...CALM, now, vitals })).toMatchObject({
     title: 'Daily report, cluster off: no open problems',
-    lines: ['Backups: no finished run seen'],
-    details: ['Oldest replica: 104-0, from Tue 07:45', 'Oldest backup: 117 wiki, from Mon 02:00'],
+    lines: [],
+    details: [
+      'Backups: no finished run seen',
+      'Oldest replica: 104-0, from Tue 07:45',
+      'Oldest backup: 117 wiki, from Mon 02:00',
+    ],
   });
 });
 
@@ -43,11 +48,7 @@ test('open problems stand first, each with its title, and one next step', () => 
   const now = (T + 3600) * 1000;
   const { title, lines } = dailyReportCard({ ...CALM, now, incidents: [open] });
   expect(title).toBe('Daily report, cluster off: 1 open problem');
-  expect(lines?.map(cardTextAsString)).toEqual([
-    'Node UNREACHABLE: ovh2, since Thu 12:41',
-    'Backups: no finished run seen',
-    'Next: {root}alert list',
-  ]);
+  expect(lines?.map(cardTextAsString)).toEqual(['Node UNREACHABLE: ovh2, since Thu 12:41', 'Next: {root}alert list']);
 });
 
 test('a missing backup of etcd stands in the report itself, however busy the day was', () => {
@@ -65,7 +66,8 @@ test('a daily report is not green, and counts no backup as OK, that has vanished
   const emptied = { ...calm, cluster: 'b', outcomes: [backup(101), backup(102, { state: 'bad', why: 'it is gone' })] };
   expect(dailyReportCard(healthy).tone).toBe('good');
   expect(dailyReportCard(emptied).tone).not.toBe('good');
-  expect(textOf(dailyReportCard(emptied))).toMatch(/1 backup MISSING\n.*Backups: 1 guest OK, 1 missing \(102\)/s);
+  expect(textOf(dailyReportCard(emptied))).toContain('1 backup MISSING');
+  expect(dailyReportCard(emptied).details).toContain('Backups: 1 guest OK, 1 missing (102)');
   const shared = sharedReportCard([healthy, emptied]);
   expect(shared.tone).not.toBe('good');
   expect(textOf(shared)).toMatch(/\nb: Backup of 102 g102 on pbs: it is gone\..*\nNo open problems: a\n/s);
@@ -74,4 +76,44 @@ test('a daily report is not green, and counts no backup as OK, that has vanished
 test.each(TONES)('the daily report is green only if all is good (%s), and says “%s”', (tone, words, outcomes) => {
   const card = dailyReportCard({ ...CALM, now: NOW, outcomes });
   expect([card.tone, textOf(card)]).toEqual([tone === 'good' ? tone : 'plain', expect.stringContaining(words)]);
+});
+
+test('the daily report gives each count once, and keeps last night’s figures under Details', async () => {
+  const alert = (id: string, said: Parameters<typeof news>[0]) => ({ ...of(news({ incident: id, ...said })), id });
+  const guests = [110, 115].map(guest);
+  const incidents = [
+    alert('maint', { kind: 'node-maintenance', severity: 'notice', text: 'Node in maintenance: ovh2' }),
+    alert('start', {
+      kind: 'ha-may-not-start',
+      severity: 'warning',
+      text: 'HA may NOT START 201 docker-prod if its node fails',
+    }),
+    alert('nojob', { kind: 'backup-not-covered', severity: 'warning', text: '2 guests have no backup job', guests }),
+  ];
+  const sync = {
+    question: 'backup-server-job',
+    state: 'good',
+    subject: 'sync job offsite',
+    copy: { whyNot: 'its remote is unknown' },
+  } as const;
+  const notes = { ...emptyDailyNotes(0), backedUp: [101, 102] };
+  const card = dailyReportCard({ ...CALM, now: (T + 3600) * 1000, notes, incidents, outcomes: [...HEALTHY, sync] });
+  await expect(closedCard(card)).toMatchFileSnapshot('../../../fixtures/golden/cards/daily-report.txt');
+  expect(card.details?.map(cardTextAsString)).toEqual([
+    'Backups: 2 guests OK, 2 without a backup job (110 g110, 115 g115)',
+    'The copy of sync job offsite was not compared with its source: its remote is unknown.',
+  ]);
+});
+
+test('a guest that is set aside and exists in no cluster is in the report, which then has no tick', () => {
+  const nowhere = [
+    { ...guest(310), type: 'lxc', cluster: 'off', node: 'alder', onward: 'south', wasRunning: true } as const,
+  ];
+  const scene = { ...CALM, now: NOW, outcomes: HEALTHY, nowhere };
+  expect(dailyReportCard(scene).title).toBe('Daily report, cluster off: 1 guest SET ASIDE');
+  for (const card of [dailyReportCard(scene), sharedReportCard([scene, { ...scene, cluster: 'south', nowhere: [] }])])
+    expect([card.tone, textOf(card)]).toEqual([
+      'plain',
+      expect.stringMatching(/310 g310 is set aside.*restore.*recover/),
+    ]);
 });

@@ -15,8 +15,8 @@ test('the report counts the backups since the one before: those that failed once
   const cardContext = { cluster: 'off', zone: 'UTC', incidents: [open], nameOf: String };
   const on = (day: number) => {
     const now = (T + day * 86_400) * 1000;
-    const { lines = [] } = dailyReportCard({ ...cardContext, now, notes: emptyDailyNotes(now - 86_400_000) });
-    return lines.map(cardTextAsString).find((line) => line.startsWith('Backups'));
+    const { details = [] } = dailyReportCard({ ...cardContext, now, notes: emptyDailyNotes(now - 86_400_000) });
+    return details.map(cardTextAsString).find((line) => line.startsWith('Backups'));
   };
   expect(on(0.5)).toBe('Backups: 1 guest OK, 1 failed (103)');
   expect(on(1.5)).toBe('Backups: no finished run seen');
@@ -39,10 +39,10 @@ test('the report says once that backups have warnings, and what they say, and co
     dailyReportCard({ ...cardContext, notes: addToDailyNotes(emptyDailyNotes(0), said) });
   expect(report(warned, warned)).toMatchObject({
     title: 'Daily report, cluster off: no open problems',
-    lines: ['Backups: 2 guests OK'],
-    details: [`Backup done with warnings: 2 guests on pve1, in 1 min: ${efi}`],
+    lines: [],
+    details: ['Backups: 2 guests OK', `Backup done with warnings: 2 guests on pve1, in 1 min: ${efi}`],
   });
-  const [long] = report({ ...warned, ...worded('Backup done with warnings', ['many words '.repeat(60)]) }).details!;
+  const [, long] = report({ ...warned, ...worded('Backup done with warnings', ['many words '.repeat(60)]) }).details!;
   expect(long).toMatch(/^Backup done with warnings: (many words )+(many )?…$/);
 });
 

@@ -38,7 +38,7 @@ export const HEALTHY = [runs(101), runs(102), backup(101), backup(102), replica(
 
 /** Outcomes with their tone, and words that stand on every card that may be green. */
 export const TONES: [tone: string, words: string, outcomes: ShownOutcome[]][] = [
-  ['good', '2 guests run. All have a backup', HEALTHY],
+  ['good', 'have a backup from the last 26 hours', HEALTHY],
   ['good', 'Expected: Guest 103', [...HEALTHY, { ...runs(103, DOWN), isAccepted: true }]],
   ['warning', '1 guest DOWN', [runs(101, DOWN)]],
   ['warning', '1 VM NOT RESPONDING', [{ ...runs(101, DOWN), agentSilentSince: T }]],

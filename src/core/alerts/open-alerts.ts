@@ -1,20 +1,21 @@
-import { isProblem } from '../../../src/core/alerts/accepted.ts';
-import type { AlertReader, Incident } from '../../../src/core/alerts/incident.ts';
-import { withoutAges } from '../../../src/core/alerts/incident.ts';
-import type { Severity } from '../../../src/core/alerts/news.ts';
-import { expectedLine, isNamedByOutcomes } from '../../../src/core/alerts/outcome-text.ts';
-import { linesAtMost } from '../../../src/core/text/format.ts';
+import { linesAtMost } from '../text/format.ts';
+import { isProblem } from './accepted.ts';
+import type { AlertReader, Incident } from './incident.ts';
+import { withoutAges } from './incident.ts';
+import type { Severity } from './news.ts';
+import { expectedLine, isNamedByOutcomes } from './outcome-text.ts';
 
 const MAX_EXPECTED = 10;
 
 /**
  * Reads the open alerts that the asker may see, the worst first, and the orders to keep a node of `clusters` off. An
- * alert whose state is accepted is no problem, and gets a line in `expected` instead.
+ * alert whose state is accepted is no problem, and gets a line in `expected` instead. `all` also has the alerts that other
+ * clusters have raised about twins of these.
  */
 export async function readOpenAlerts(
   alerts: AlertReader,
   clusters: readonly string[],
-  filter: { readonly cluster?: string } = {},
+  filter: { readonly cluster?: string | undefined } = {},
 ) {
   const unsorted = await alerts.list({ ...filter, states: ['open'] });
   const orders = await Promise.all(clusters.map((name) => alerts.orders(name)));
@@ -34,7 +35,9 @@ export async function readOpenAlerts(
   );
   const open = unsorted.filter((alert) => !accepted.includes(alert));
   const exceptions = byCluster.flatMap((some, index) => some.map((one) => ({ ...one, shownCluster: clusters[index] })));
-  return { open: worstFirst(open, ordering), keepOff, expected: linesAtMost(expected, MAX_EXPECTED), exceptions };
+  const ofTwins = (await alerts.ofTwins(clusters)).filter(({ id }) => !unsorted.some((alert) => alert.id === id));
+  const all = worstFirst([...open, ...ofTwins], ordering);
+  return { open: worstFirst(open, ordering), all, keepOff, expected: linesAtMost(expected, MAX_EXPECTED), exceptions };
 }
 
 export const SEVERITIES_WORST_FIRST: readonly Severity[] = ['critical', 'error', 'warning', 'notice', 'info'];

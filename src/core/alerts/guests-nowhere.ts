@@ -1,0 +1,141 @@
+import { z } from 'zod';
+import type { CardText } from '../chat/card.ts';
+import type { ClusterMemories, LastSeenGuest } from '../cluster/last-seen.ts';
+import type { RequestRecord } from '../plans/request.ts';
+import type { KeptRecords } from '../store/kept-records.ts';
+import { type GuestNowhere, type RecentlySetAside, readRecentlySetAside, type SetAside } from '../store/set-aside.ts';
+import { cardText, commandText } from '../text/card-text.ts';
+import { countOf } from '../text/format.ts';
+import { guestPart, guestsPart } from '../text/parts.ts';
+import { namesOfGuests } from '../text/stated.ts';
+import type { SummaryCard } from './summary.ts';
+
+/**
+ * A guest that is set aside and exists in no cluster is in no list of Proxmox, and raises no alert. `status`, `list`,
+ * `start` and the daily report learn of it here, from the store and from what monitoring has seen.
+ */
+
+export interface NowhereSources {
+  readonly clusters: readonly string[];
+  readonly kept: Pick<KeptRecords, 'entries'>;
+  readonly request: (id: string) => Promise<RequestRecord | undefined>;
+  readonly lastSeen: ClusterMemories['lastSeen'];
+  /** Epoch milliseconds. */
+  readonly now: number;
+}
+
+const intentSchema = z.object({ wasRunning: z.boolean(), onward: z.object({ cluster: z.string() }).optional() });
+
+/** `listed` are the vmids that the cluster has just listed. Without them, monitoring's last list counts. */
+export async function findGuestsNowhere(
+  cluster: string,
+  { clusters, kept, request, lastSeen, now }: NowhereSources,
+  listed: readonly number[] | undefined = lastSeen(cluster)?.guests.map(({ vmid }) => vmid),
+): Promise<readonly GuestNowhere[]> {
+  const heldIn = async (name: string) =>
+    (await readRecentlySetAside(kept, name, now)).filter(({ isNumberHeld }) => isNumberHeld);
+  const here = new Set(listed);
+  const missing = listed ? (await heldIn(cluster)).filter(({ vmid }) => !here.has(vmid)) : [];
+  if (missing.length === 0) return [];
+
+  const others = clusters.filter((name) => name !== cluster);
+  const elsewhere = others.flatMap((name) => lastSeen(name)?.guests ?? []);
+  const records = [...missing, ...(await Promise.all(others.map(heldIn))).flat()];
+  // Halfway home, both clusters have set it aside, and only the later one has its newest data.
+  const hasLaterRecord = (record: SetAside) =>
+    records.some((one) => isSameGuest(record, one) && one.until > record.until);
+  const nowhere = missing.filter(
+    (record) => !hasLaterRecord(record) && !elsewhere.some((one) => isCopyOf(record, one)),
+  );
+
+  const found: GuestNowhere[] = [];
+  for (const [run, ofRun] of Map.groupBy(nowhere, (record) => record.run)) {
+    const asked = await request(run);
+    found.push(...ofRun.flatMap((record) => withWayOn(record, asked) ?? []));
+  }
+  // A cluster that monitoring has never listed may have it.
+  const isUnseen = (name: string) => lastSeen(name) === undefined;
+  return found
+    .filter(({ onward }) => !others.some((name) => name === (onward ?? name) && isUnseen(name)))
+    .sort((a, b) => a.vmid - b.vmid);
+}
+
+const isSameGuest = (one: SetAside, other: SetAside): boolean =>
+  one.vmid === other.vmid &&
+  one.type === other.type &&
+  (one.name === other.name || (!!one.mac && one.mac === other.mac));
+
+/** A guest has no name yet while it is restored. One that has only the number, or only the name, is a stranger. */
+function isCopyOf({ vmid, type, name, mac }: SetAside, guest: LastSeenGuest): boolean {
+  if (guest.type !== type) return false;
+  if (mac !== undefined && guest.macs?.includes(mac.toLowerCase())) return true;
+  return guest.vmid === vmid && (guest.name === name || guest.lock === 'create');
+}
+
+/** A restore in its own cluster frees the number for a moment, which is no news while that run goes on. */
+function withWayOn(record: RecentlySetAside, asked: RequestRecord | undefined): GuestNowhere | undefined {
+  const { cluster, vmid, type, name, node, isAway } = record;
+  const guest = { cluster, vmid, type, name, node };
+  if (!isAway)
+    return asked?.state === 'running' || asked?.state === 'undoing'
+      ? undefined
+      : { ...guest, onward: cluster, wasRunning: true };
+  const plan = asked?.plan.members?.find(({ target }) => Number(target.id) === vmid) ?? asked?.plan;
+  const intent = intentSchema.safeParse(plan?.intent).data;
+  return { ...guest, onward: intent?.onward?.cluster, wasRunning: intent?.wasRunning ?? true };
+}
+
+export const countNowhere = ({ length }: readonly GuestNowhere[]): string => `${countOf(length, 'guest')} SET ASIDE`;
+
+const MAX_GROUPS = 3;
+
+/** Guests that went the same way share their sentences and commands. */
+export function describeNowhere(guests: readonly GuestNowhere[]): CardText[] {
+  const groups = Map.groupBy(guests, ({ cluster, node, onward, wasRunning }) =>
+    [cluster, node, onward, wasRunning].join(),
+  );
+  const described = [...groups.values()].map((group) => {
+    const { what, ways } = wordNowhere(group);
+    return cardText`${what}. ${ways}`;
+  });
+  const rest = [...groups.values()].slice(MAX_GROUPS).flat();
+  if (rest.length === 0) return described;
+  return [...described.slice(0, MAX_GROUPS), cardText`Also set aside, and in no cluster: ${namesOfGuests(rest)}`];
+}
+
+/** All of `group` went the same way. */
+export function wordNowhere(group: readonly GuestNowhere[]): { readonly what: CardText; readonly ways: CardText } {
+  // A group is never empty.
+  const first = group[0]!;
+  const { cluster, node, onward, wasRunning } = first;
+  const isOne = group.length === 1;
+  const what = isOne
+    ? cardText`${guestPart(first)} is set aside on ${node}, and exists in no cluster`
+    : cardText`These are set aside on ${node}, and exist in no cluster: ${namesOfGuests(group)}`;
+  const vmid = group.map((guest) => guest.vmid).join();
+  const restore = commandText('restore', {
+    vmid,
+    overwrite: 'yes',
+    start: wasRunning ? 'yes' : 'no',
+    cluster: onward ?? '…',
+  });
+  const back = commandText('recover', { vmid: first.vmid, target: node, cluster });
+  const them = guestsPart(group, isOne ? 'it' : 'them');
+  return {
+    what,
+    ways: cardText`To restore ${them} from a backup: ${restore}. To take ${isOne ? 'it' : 'one'} back as it is: ${back}`,
+  };
+}
+
+/** Guests may be parked on purpose, so they cost only the tick. */
+export function withGuestsNowhere<C extends SummaryCard>(card: C, guests: readonly GuestNowhere[]): C {
+  if (guests.length === 0) return card;
+  const lines = describeNowhere(guests);
+  const { alertsAt = 0 } = card.summary ?? {};
+  return {
+    ...card,
+    tone: card.tone === 'good' ? 'plain' : card.tone,
+    lines: (card.lines ?? []).toSpliced(alertsAt, 0, ...lines),
+    headlines: [...(card.headlines ?? []), ...lines],
+  };
+}

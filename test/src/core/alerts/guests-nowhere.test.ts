@@ -1,0 +1,78 @@
+import { expect, test } from 'vitest';
+import { describeNowhere, findGuestsNowhere } from '../../../../src/core/alerts/guests-nowhere.ts';
+import type { LastSeenGuest } from '../../../../src/core/cluster/last-seen.ts';
+import { AWAY_RECORDS, type SetAside, setAsideKey } from '../../../../src/core/store/set-aside.ts';
+import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
+
+const ledger = { vmid: 310, type: 'lxc', name: 'ledger' } as const;
+const MAC = 'bc:24:11:00:03:10';
+const aside: SetAside = {
+  ...ledger,
+  cluster: 'north',
+  node: 'alder',
+  digest: 'd',
+  mac: MAC,
+  addresses: [],
+  volumes: [],
+  until: 100,
+  isNumberHeld: true,
+  mayGoHome: false,
+};
+
+interface Site {
+  readonly records?: readonly SetAside[];
+  readonly north?: readonly Partial<LastSeenGuest>[];
+  readonly south?: readonly Partial<LastSeenGuest>[] | 'never seen';
+  /** The record is that of a restore in its own cluster, whose request is in this state. */
+  readonly restore?: string;
+}
+
+function find({ records = [aside], north = [], south = [], restore }: Site) {
+  const entries = async (shelf: string) =>
+    (shelf === AWAY_RECORDS && restore ? [] : records).map((value) => ({
+      shelf,
+      key: setAsideKey(value),
+      value,
+      run: 'r',
+      at: 0,
+    }));
+  const intent = { wasRunning: true, onward: { cluster: 'south' } };
+  return findGuestsNowhere('north', {
+    clusters: ['north', 'south'],
+    kept: { entries } as never,
+    request: async () => ({ state: restore ?? 'done', plan: { intent } }) as never,
+    lastSeen(name) {
+      const guests = name === 'north' ? north : south;
+      return guests === 'never seen' ? undefined : ({ guests } as never);
+    },
+    now: 1000,
+  });
+}
+
+// biome-ignore format: one case on each line
+test.each<[string, boolean, Site]>([
+  ['no cluster has it', true, {}],
+  ['its config is not set aside yet', false, { north: [ledger] }],
+  ['it was restored in the other cluster', false, { south: [ledger] }],
+  ['it is being restored there', false, { south: [{ ...ledger, name: 'CT310', lock: 'create' }] }],
+  ['it was renamed there', false, { south: [{ ...ledger, name: 'books', macs: [MAC] }] }],
+  ['a stranger has its number there', true, { south: [{ ...ledger, name: 'books', macs: ['bc:24:11:ff:ff:ff'] }] }],
+  ['a stranger has its name there', true, { south: [{ ...ledger, vmid: 7 }] }],
+  ['the other cluster was never listed', false, { south: 'never seen' }],
+  ['the other cluster has set it aside since', false, { records: [aside, { ...aside, cluster: 'south', until: 200 }] }],
+  ['the other cluster had set it aside before', true, { records: [aside, { ...aside, cluster: 'south', until: 50 }] }],
+  ['its number was released', false, { records: [{ ...aside, isNumberHeld: false }] }],
+  ['a recovery is restoring it', false, { restore: 'running' }],
+  ['that recovery has failed', true, { restore: 'failed' }],
+])('if %s, a guest that was set aside is named: %s', async (_, isNamed, site) => {
+  expect((await find(site)).map(({ vmid }) => vmid)).toEqual(isNamed ? [310] : []);
+});
+
+test('guests that went the same way share the way on, and have the way back', async () => {
+  const found = await find({ records: [aside, { ...aside, vmid: 311, name: 'wiki', mac: undefined }] });
+  expect(describeNowhere(found).map(cardTextAsString)).toEqual([
+    'These are set aside on alder, and exist in no cluster: 310 ledger, 311 wiki. ' +
+      'To restore them from a backup: {root}restore vmid:310,311 overwrite:yes start:yes cluster:south. ' +
+      'To take one back as it is: {root}recover vmid:310 target:alder cluster:north',
+  ]);
+});
