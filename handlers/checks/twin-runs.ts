@@ -36,6 +36,7 @@ export const twinRunsCheck = defineCheck({
         code: 'runs-twice',
         says: describeRunningTwice(guest, twins, context),
         vmid: guest.vmid,
+        ...(twins.length === 1 && twins[0]?.state !== 'runs' && { isOfSilentCluster: true as const }),
       })),
       actions: noRoutine.map(({ guest }) => ({ action: START_ACTION[guest.type], risk: 'disruptive', guest })),
     };

@@ -1,4 +1,4 @@
-import type { Card, CardText } from '../../../src/core/chat/card.ts';
+import type { Card, CardText, Fact } from '../../../src/core/chat/card.ts';
 import type { GuestType } from '../../../src/core/cluster/cluster.ts';
 import {
   type CardWithOffers,
@@ -9,7 +9,7 @@ import {
 } from '../../../src/core/commands/command.ts';
 import { POWER_GUEST } from '../../../src/core/operations/guest/power.ts';
 import { RESTORE_GUEST } from '../../../src/core/operations/guest/restore.ts';
-import { checksOldCopies, joinOldCopies } from '../../../src/core/operations/old-copies.ts';
+import { checksOldCopies } from '../../../src/core/operations/old-copies.ts';
 import { optionalPrivileges, PRIVILEGES_IF_REPLICATED } from '../../../src/core/operations/privileges.ts';
 import type { Danger } from '../../../src/core/plans/dangers.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
@@ -17,8 +17,8 @@ import { RUNNING_STATES, type RunRecord } from '../../../src/core/plans/request.
 import { GUEST_NOUN, GUEST_WORD } from '../../../src/core/pve/type-words.ts';
 import { describeUncheckedReceive, uncheckedReceiveLines } from '../../../src/core/pve/unfinished-receive.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
+import { codeBlock, inDetails } from '../../../src/core/text/folded.ts';
 import { verbatim } from '../../../src/core/text/parts.ts';
-import { sayOnce } from '../../../src/core/text/say-once.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { recoverByHand } from '../../operations/by-hand/guests.ts';
 import { backupOption, ctOption, optional, seenOption, targetOption, vmOption } from '../../options/index.ts';
@@ -33,11 +33,12 @@ import {
   describeChoice,
   failedRestoreCard,
   isFromBackup,
-  previewOfRecoveries,
   restoreDetails,
-  restoredLines,
+  resultLines,
   whereaboutsLines,
 } from './restore-cards.ts';
+import { NO_PROOF, previewOfRecoveries, RUN_TWICE } from './several-guests-plan.ts';
+import { outcomesOfRecoveries } from './several-guests-result.ts';
 import { offersForWaitingGuests, withWaitingGuests } from './waiting-guests.ts';
 
 /**
@@ -51,8 +52,6 @@ export type RecoverOptions = {
   readonly target: CommandOption<string | undefined>;
   readonly from: CommandOption<string | undefined>;
 };
-
-const NO_PROOF = 'A failed ping is no proof';
 
 export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, RecoverIntent> {
   const noun = GUEST_NOUN[type];
@@ -94,17 +93,17 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
     },
     preview,
     previewOfSeveral: previewOfRecoveries,
-    result: (plan, run) => withLastWords(result(type, plan, run), [{ plan }]),
-    resultOfSeveral: (done) => withLastWords(resultOfSeveral(done), done),
+    result: (plan, run) => withLastWords(result(type, plan, run), plan),
+    outcomesOfSeveral: outcomesOfRecoveries,
     failedResult: failedCard,
     progress: afterEarlyEnd,
   });
 }
 
-function withLastWords(card: CardWithOffers, done: readonly { readonly plan: Plan<RecoverIntent> }[]): CardWithOffers {
-  const waiting = offersForWaitingGuests(done.map(({ plan }) => plan));
+function withLastWords(card: CardWithOffers, plan: Plan<RecoverIntent>): CardWithOffers {
+  const waiting = offersForWaitingGuests([plan]);
   const offers = waiting.length > 0 && { offers: [...waiting, ...(card.offers ?? [])] };
-  return withReceiveWarning({ ...card, ...offers }, done);
+  return withReceiveWarning({ ...card, ...offers }, [{ plan }]);
 }
 
 const failedCard = (plan: Plan<RecoverIntent>, run: RunRecord) =>
@@ -125,7 +124,7 @@ function preview(plan: Plan<RecoverIntent>): PlanPreview {
   else if (!lostPool)
     dangers.push({
       code: 'destroys-data',
-      says: `${from} must be switched off. ${NO_PROOF}: if it still runs, guests run twice and damage their data.`,
+      says: `${from} must be switched off. ${NO_PROOF}: if it still runs, ${RUN_TWICE}.`,
     });
   if (lock !== null) {
     lines.push(
@@ -145,50 +144,25 @@ function preview(plan: Plan<RecoverIntent>): PlanPreview {
   const age = plan.observations.find(({ label }) => label === `Disks on ${to}`);
   const whyOff = noDisksOn ? undefined : cardText`${from} counts as off. ${verbatim(proof)}`;
   const ofRestore = isFromBackup(plan) ? restoreDetails(plan) : [];
+  const forRoot = plan.observations.filter(({ isShell }) => isShell);
+  if (forRoot.length > 0) lines.push('Root can restore it whole instead, with the line in Details.');
+  const blocks = forRoot.map(({ label, value }) => codeBlock(`# ${label}:`, value));
+  const isSaid = (fact: Fact) => fact === age || fact.isShell || fact.value === proof || fact.label === BACKUP_AGE;
   const card = previewCard(plan, [...lines, ...ofHa.lines], {
     summary: lostPool ? `${proof}.` : whyOff,
-    lead: describeChoice([plan]),
+    lead: describeChoice(plan),
     dangers: [...dangers, ...ofHa.dangers],
-    facts: plan.observations.filter((fact) => fact !== age && fact.value !== proof && fact.label !== BACKUP_AGE),
-    details: [...ofRestore, ...(jobs.length > 0 ? [paused] : []), ...unchecked],
+    facts: plan.observations.filter((fact) => !isSaid(fact)),
+    details: [...ofRestore, ...(jobs.length > 0 ? [paused] : []), ...unchecked, ...blocks],
   });
   return { ...card, row: age && `${plan.target.id} ${plan.target.name} on ${to}: ${age.value}` };
-}
-
-function resultLines(plan: Plan<RecoverIntent>): CardText[] {
-  const {
-    intent: { replication: jobs },
-    observations,
-    risks,
-  } = plan;
-  const lines: CardText[] = risks
-    .filter(({ code }) => code === 'older-copy' || code === 'may-not-boot')
-    .map(({ says }) => says);
-  if (jobs.length > 0) lines.push('Replication stays disabled.');
-  if (isFromBackup(plan)) lines.push(...restoredLines(plan));
-  return [...lines, ...observations.filter(({ isInResult }) => isInResult).map(({ value }) => `${value}.`)];
-}
-
-/** What the old node has, and what to do about it, is said once for all guests. */
-function resultOfSeveral(done: readonly { readonly plan: Plan<RecoverIntent>; readonly run: RunRecord }[]): Card {
-  const texts = done.flatMap(({ plan }) => resultLines(plan).map((says) => ({ guest: plan.target, says })));
-  const locked = done.filter(({ plan }) => plan.intent.lock !== null).map(({ plan }) => plan);
-  const lines = [
-    ...sayOnce(texts, done.length),
-    ...locked.flatMap((plan) => [unlockAdvice(plan), ...repairLines(plan)]),
-  ];
-  const run = joinOldCopies(done.filter(({ plan }) => checksOldCopies(plan)).map((one) => one.run));
-  const jobs = done.flatMap(({ plan }) => (isFromBackup(plan) ? [] : plan.intent.replication));
-  const holds = done.flatMap(({ plan }) => plan.intent.holds ?? []);
-  if (!run) return { title: '', tone: 'good', lines };
-  return resultWithOldCopies('', run, { lines, jobs, holds, hasTriedAll: true });
 }
 
 function result(type: GuestType, plan: Plan<RecoverIntent>, run: RunRecord): Card {
   const { to, lock, replication: jobs, holds = [] } = plan.intent;
   const { id, name } = plan.target;
   const label = `${GUEST_NOUN[type].toUpperCase()} ${id} ${name}`.trim();
-  const lines = [...resultLines(plan), ...(lock === null ? [] : repairLines(plan))];
+  const lines = [...resultLines(plan), ...(lock === null ? [] : repairLines(plan).map(inDetails))];
   const cardWith = (title: string, next?: CardText) =>
     checksOldCopies(plan)
       ? resultWithOldCopies(title, run, { lines, jobs, holds, hasTriedAll: true, next })

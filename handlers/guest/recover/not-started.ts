@@ -7,6 +7,7 @@ import { guestConfigFolder } from '../../../src/core/pve/guest-config.ts';
 import { GUEST_NOUN, GUEST_TOOL } from '../../../src/core/pve/type-words.ts';
 import { uncheckedReceiveLines } from '../../../src/core/pve/unfinished-receive.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { codeBlock } from '../../../src/core/text/folded.ts';
 import { quoted } from '../../../src/core/text/parts.ts';
 import { uncheckedMoves } from '../../replication/receives/receive.ts';
 import type { RecoverIntent } from './intent.ts';
@@ -25,18 +26,20 @@ export function repairLines(plan: Plan<RecoverIntent>): readonly CardText[] {
   const { drives = [], cards = [], ties = [], bridge = '…' } = obstacles ?? {};
   const vmid = plan.target.id;
   const asRoot = (purpose: string, options: string) =>
-    cardText`${purpose}, as root on ${to}: ${asCode(`${GUEST_TOOL[typeOf(plan)]} set ${vmid} ${options}`)}`;
+    codeBlock(`# ${purpose}, as root on ${to}:`, `${GUEST_TOOL[typeOf(plan)]} set ${vmid} ${options}`);
   return [
-    ...drives.map((key) => asRoot('To empty its CD drive', `--${key} ${EMPTY_DRIVE}`)),
+    ...drives.map((key) => asRoot(`To empty the CD drive of ${vmid}`, `--${key} ${EMPTY_DRIVE}`)),
     ...cards.map(
       (card) => cardText`To put ${card} into another network: ${commandText('set', { vmid, card, bridge })}`,
     ),
-    ...ties.map((key) => asRoot(`If it can run without ${key}, note that setting and remove it`, `--delete ${key}`)),
+    ...ties.map((key) =>
+      asRoot(`If ${vmid} can run without ${key}, note that setting and remove it`, `--delete ${key}`),
+    ),
   ];
 }
 
 export function unlockAdvice(plan: Plan<RecoverIntent>): CardText {
-  const repair = repairLines(plan).length > 0 ? ', change it as this card says' : '';
+  const repair = repairLines(plan).length > 0 ? ', change it as Details says' : '';
   const says = cardText`${commandFor(plan, 'unlock')}${repair}, then ${commandFor(plan, 'start')}`;
   return nextStep({ id: 'unlock', says, needs: [] });
 }
@@ -49,7 +52,10 @@ export function failedStartCard(plan: Plan<RecoverIntent>, run: RunRecord): Card
   if (!obstacles || start?.state !== 'failed') return undefined;
   const toWait =
     plan.intent.backup === undefined
-      ? cardText`To wait for ${from} instead, and only if the guest has never run on ${to}: ${asCode(`mv ${configOn(to, plan)} ${configOn(from, plan)}`)}`
+      ? codeBlock(
+          `# To wait for ${from} instead, and only if ${vmid} has never run on ${to}:`,
+          `mv ${configOn(to, plan)} ${configOn(from, plan)}`,
+        )
       : cardText`Once ${from} is back, this returns to its own disks: ${commandText('recover', { vmid, target: from })}`;
   const says = cardText`add what is missing on ${to} or change the guest, then ${commandFor(plan, 'start')}`;
   return {
@@ -60,10 +66,11 @@ export function failedStartCard(plan: Plan<RecoverIntent>, run: RunRecord): Card
       ...run.left,
       ...uncheckedReceiveLines(uncheckedMoves(plan)),
       nextStep({ id: 'start-guest', says, needs: [] }),
-      ...repairLines(plan),
-      toWait,
     ],
-    offers: [{ label: `Start ${vmid}`, command: `${GUEST_NOUN[typeOf(plan)]} start`, options: { vmid } }],
+    details: [...repairLines(plan), toWait],
+    offers: [
+      { label: `Start ${vmid}`, style: 'primary', command: `${GUEST_NOUN[typeOf(plan)]} start`, options: { vmid } },
+    ],
   };
 }
 

@@ -93,6 +93,7 @@ export async function requireNotManagedByHa(guest: Guest, context: PlanContext):
     why: `HA manages this guest, and starts it on another node once ${guest.node} is fenced`,
     next: 'wait 3 min, then check Datacenter → HA; if it is in error there, the failover card says what to do',
     needless: true,
+    isLeftToHa: true,
   });
 }
 

@@ -1,12 +1,12 @@
 import { nextStep } from '../../../src/core/alerts/advice.ts';
+import type { GuestName } from '../../../src/core/alerts/news.ts';
 import { STORAGE_FULL } from '../../../src/core/backups/restore-room.ts';
 import { roundUpToMinute } from '../../../src/core/basics/time-units.ts';
 import type { CardText, CommandOffer } from '../../../src/core/chat/card.ts';
-import type { CardWithOffers, PlanPreview } from '../../../src/core/commands/command.ts';
+import type { CardWithOffers } from '../../../src/core/commands/command.ts';
 import { STARTED_AT_HOME_ROW, STOPPED_RESTORE_ROW } from '../../../src/core/operations/guest/recovery-calls.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
-import { sameRequestFor } from '../../../src/core/plans/some-guests.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { formatDuration } from '../../../src/core/text/format.ts';
 import { quoted, vmidAndName } from '../../../src/core/text/parts.ts';
@@ -20,37 +20,43 @@ type Recovery = Plan<RecoverIntent>;
 export const isFromBackup = ({ intent }: Recovery): boolean => intent.backup !== undefined;
 
 const rowOf = ({ steps }: RunRecord, name: string) => steps.find((row) => row.name === name);
-const labelOf = ({ target }: Recovery) => vmidAndName({ vmid: Number(target.id), name: target.name });
+export const guestOf = ({ target }: Plan): GuestName => ({ vmid: Number(target.id), name: target.name });
+const labelOf = (plan: Recovery) => vmidAndName(guestOf(plan));
 
 /** What somebody saw of a node holds only for that moment, so a form asks for it again. */
-const proofOption = ({ intent }: Recovery): CommandOffer['options'] =>
+export const proofOption = ({ intent }: Recovery): CommandOffer['options'] =>
   intent.seenAt === undefined ? {} : { seen: '' };
 
-/** Waiting may be the better choice, so the plan begins with what each way costs. */
-export function describeChoice(plans: readonly Recovery[]): string | undefined {
-  const restores = plans.filter(isFromBackup);
-  const [oldest] = restores.toSorted((a, b) => (a.intent.at ?? 0) - (b.intent.at ?? 0));
-  if (!oldest) return undefined;
-  const age = oldest.observations.find(({ label }) => label === BACKUP_AGE)?.value ?? 'a backup';
-  // The restores share the source of their backups, so they take as long together as in turn.
-  const seconds = restores.reduce((sum, { expectedSeconds = 0 }) => sum + expectedSeconds, 0);
-  const takes = formatDuration(roundUpToMinute(seconds));
-  const down = plans.length > 1 ? 'the guests stay down' : 'the guest stays down';
-  const { from, lostPool } = oldest.intent;
-  const cost = `Recovering now goes back to ${age}, and takes about ${takes}.`;
-  if (lostPool === 'empty') return cost;
-  if (lostPool === 'failed') return `If the pool can be repaired, waiting loses no data, but ${down}. ${cost}`;
-  return `Waiting for ${from} loses no data, but ${down}. ${cost}`;
+/** Waiting may be the better choice, so the plan of a restore begins with what each way costs. */
+export function describeChoice(plan: Recovery): string | undefined {
+  if (!isFromBackup(plan)) return undefined;
+  const age = plan.observations.find(({ label }) => label === BACKUP_AGE)?.value ?? 'a backup';
+  const cost = `Recovering now goes back to ${age}, and takes about ${formatDuration(secondsOf([plan]))}.`;
+  return [describeWaiting(plan), cost].filter(Boolean).join(' ');
 }
 
-export function previewOfRecoveries(plans: readonly Recovery[]): Pick<PlanPreview, 'lead' | 'offers'> {
-  const others = plans.filter((plan) => !isFromBackup(plan));
-  const [first] = others;
-  const lead = describeChoice(plans);
-  if (lead === undefined || !first) return { lead };
-  const guests = others.map(({ command, target }) => ({ command, vmid: Number(target.id) }));
-  const { command, options } = sameRequestFor(guests, proofOption(first));
-  return { lead, offers: [{ label: 'Only replicas and shared disks', command, options }] };
+export function describeWaiting({ intent: { from, lostPool } }: Recovery, areSeveral = false): string | undefined {
+  const down = areSeveral ? 'the guests stay down' : 'the guest stays down';
+  if (lostPool === 'empty') return undefined;
+  if (lostPool === 'failed') return `If the pool can be repaired, waiting loses no data, but ${down}.`;
+  return `Waiting for ${from} loses no data, but ${down}.`;
+}
+
+/** The restores share the source of their backups, so they take as long together as in turn. */
+const secondsOf = (restores: readonly Recovery[]): number =>
+  roundUpToMinute(restores.reduce((sum, { expectedSeconds = 0 }) => sum + expectedSeconds, 0));
+
+export const describeDuration = (restores: readonly Recovery[]): string =>
+  `Recovering now takes about ${formatDuration(secondsOf(restores))}.`;
+
+export function resultLines(plan: Recovery): CardText[] {
+  const { intent, observations, risks } = plan;
+  const lines: CardText[] = risks
+    .filter(({ code }) => code === 'older-copy' || code === 'may-not-boot')
+    .map(({ says }) => says);
+  if (intent.replication.length > 0) lines.push('Replication stays disabled.');
+  if (isFromBackup(plan)) lines.push(...restoredLines(plan));
+  return [...lines, ...observations.filter(({ isInResult }) => isInResult).map(({ value }) => `${value}.`)];
 }
 
 export const restoreDetails = ({ intent: { from } }: Recovery): readonly string[] => [

@@ -1,5 +1,5 @@
 import type { GuestType } from '../../../src/core/cluster/cluster.ts';
-import type { ChangeCommand } from '../../../src/core/commands/command.ts';
+import type { ChangeCommand, MemberRun } from '../../../src/core/commands/command.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import {
   isKeptDisksPlan,
@@ -14,6 +14,7 @@ import type { RecoverIntent } from './intent.ts';
 type Intent = RecoverIntent | KeptDisksIntent;
 
 const isRecovery = (plan: Plan<Intent>): plan is Plan<RecoverIntent> => !isKeptDisksPlan(plan);
+const hasRecovery = (member: MemberRun<Intent>): member is MemberRun<RecoverIntent> => isRecovery(member.plan);
 
 /** `recover` also leads back to the disks that it has kept. That plan involves no failed node, and has cards of its own. */
 export function recoverWithWayBack(type: GuestType): ChangeCommand<RecoverOptions, Intent> {
@@ -32,13 +33,9 @@ export function recoverWithWayBack(type: GuestType): ChangeCommand<RecoverOption
       isRecovery(plan) ? recover.preview(plan, ...rest) : previewKeptDisks(plan as Plan<KeptDisksIntent>),
     result: (plan, run, ...rest) =>
       isRecovery(plan) ? recover.result(plan, run, ...rest) : keptDisksResult(plan as Plan<KeptDisksIntent>, run),
-    resultOfSeveral(done, ...rest) {
-      const recovered = done.flatMap(({ plan, ...others }) => (isRecovery(plan) ? [{ plan, ...others }] : []));
-      const lines = done.flatMap(({ plan, run }) => (isKeptDisksPlan(plan) && keptDisksResult(plan, run).lines) || []);
-      const card = recovered.length > 0 ? recover.resultOfSeveral?.(recovered, ...rest) : undefined;
-      return { title: '', tone: 'good', ...card, lines: [...(card?.lines ?? []), ...lines] };
-    },
-    previewOfSeveral: (plans, ...rest) => recover.previewOfSeveral?.(plans.filter(isRecovery), ...rest) ?? {},
+    outcomesOfSeveral: (members, ...rest) =>
+      members.every(hasRecovery) ? recover.outcomesOfSeveral?.(members, ...rest) : undefined,
+    previewOfSeveral: (plans, ...rest) => (plans.every(isRecovery) && recover.previewOfSeveral?.(plans, ...rest)) || {},
     failedResult: (plan, ...rest) => (isRecovery(plan) ? recover.failedResult?.(plan, ...rest) : undefined),
     progress: (plan, ...rest) => (isRecovery(plan) ? recover.progress?.(plan, ...rest) : undefined),
   };

@@ -1,5 +1,4 @@
 import { MINUTE } from '../basics/time-units.ts';
-import type { Guest } from '../cluster/guests.ts';
 import type { ChangeCommand, CommandOptions, ParsedOptions, PlanContext } from '../commands/command.ts';
 import type { JointPlanning } from '../commands/command-contexts.ts';
 import { Failed } from '../failure.ts';
@@ -13,10 +12,12 @@ import { makeCheckedPlan } from './checked-plan.ts';
 import { expectedSecondsOf } from './duration.ts';
 import {
   asLeftOut,
-  describeReasons,
+  asLeftOutGuest,
+  describeLeftOut,
   isLeftOut,
   jointRefusal,
   jointTitle,
+  notesBesideLeftOut,
   type PlannedGuest,
   type RefusedGuest,
 } from './joint-text.ts';
@@ -26,7 +27,7 @@ import { changesOfPlan } from './step-changes.ts';
 export interface MemberRequest {
   readonly command: ChangeCommand;
   readonly values: ParsedOptions<CommandOptions>;
-  readonly guest: Pick<Guest, 'type' | 'vmid' | 'name'>;
+  readonly guest: PlannedGuest['guest'];
 }
 
 /** Plans one request for several guests. Those that are already as wanted are left out; any other refusal holds for all. */
@@ -49,20 +50,22 @@ export async function makeJointPlan(
   const { command, version, cluster } = plans[0]!;
   const union = (key: 'guards' | 'locks' | 'reserves') => [...new Set(plans.flatMap((plan) => plan[key]))];
   // The guests that an earlier plan has left out are not planned again, and are still to do.
-  const wasPartial = context.previous?.isPartial;
+  const partial = context.previous?.isPartial && context.previous;
+  const leftOut = [...(partial?.leftOut ?? []), ...unplanned.map(asLeftOutGuest)];
   return {
     command,
     version,
     cluster,
     target: { kind: 'cluster', id: cluster, name: cluster },
-    title: jointTitle(ordered),
+    title: jointTitle(ordered, leftOut),
     intent: {},
     guards: union('guards'),
     locks: union('locks'),
     reserves: union('reserves'),
     observations: [],
-    notes: [...((wasPartial && context.previous?.notes) || []), ...describeReasons(unplanned)],
-    ...((wasPartial || unplanned.some(({ failure }) => !failure.needless)) && { isPartial: true }),
+    notes: [...notesBesideLeftOut(partial ?? {}), ...describeLeftOut(leftOut)],
+    ...(leftOut.length > 0 && { leftOut }),
+    ...((partial || unplanned.some(({ failure }) => !failure.needless)) && { isPartial: true }),
     risks: plans.flatMap(({ risks, target }) =>
       risks.map((danger) => ({ ...danger, vmid: danger.vmid ?? target.vmid })),
     ),

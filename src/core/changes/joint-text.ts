@@ -1,17 +1,20 @@
-import type { CommandOffer } from '../chat/card.ts';
+import type { CardText, CommandOffer } from '../chat/card.ts';
 import { LINE_PIECE } from '../chat/card-limits.ts';
 import type { Guest } from '../cluster/guests.ts';
 import { Failed, type Failure, failure, plainFailure } from '../failure.ts';
+import type { LeftOutGuest } from '../plans/left-out.ts';
 import type { Plan } from '../plans/plan.ts';
 import { type GuestWithCommand, offerForOthers } from '../plans/some-guests.ts';
 import { guestLabel } from '../pve/guest-label.ts';
-import { cardText, cardTextAsString } from '../text/card-text.ts';
+import { cardText, cardTextAsString, joinLines } from '../text/card-text.ts';
+import { codeBlock } from '../text/folded.ts';
 import { capitalize, countOf } from '../text/format.ts';
+import { guestPart } from '../text/parts.ts';
 import { sayOnce } from '../text/say-once.ts';
 
 /** These functions word the title and the refusal of a request for several guests. */
 
-type OfGuest = { readonly guest: Pick<Guest, 'type' | 'vmid' | 'name'> };
+type OfGuest = { readonly guest: Pick<Guest, 'type' | 'vmid' | 'name'> & Partial<Pick<Guest, 'node'>> };
 export type PlannedGuest = OfGuest & { readonly plan: Plan };
 export type RefusedGuest = OfGuest & { readonly failure: Failure };
 
@@ -19,7 +22,7 @@ export type RefusedGuest = OfGuest & { readonly failure: Failure };
 const VERB = /^\S*(?: (?:down|up|aside|off)\b)?/;
 
 /** Keeps what the titles of all guests say: `Move 3 guests to ovh3`, also where they come from different nodes. */
-export function jointTitle(planned: readonly PlannedGuest[]): string {
+export function jointTitle(planned: readonly PlannedGuest[], leftOut: readonly LeftOutGuest[] = []): string {
   const titles = planned.map(({ guest, plan }) => {
     // A recovery takes the name from the guest's config, since the list may have none or a wrong one.
     const label = guestLabel(plan.recovery ? { ...guest, name: plan.target.name } : guest);
@@ -32,35 +35,77 @@ export function jointTitle(planned: readonly PlannedGuest[]): string {
   const beginAlike = others.every(({ before }) => before === first.before);
   const beginning = beginAlike ? first.before : `${capitalize([...verbs].join(' or '))} `;
   const common = first.clauses.filter((clause) => others.every(({ clauses }) => clauses.includes(clause)));
-  return `${beginning}${countOf(planned.length, 'guest')}${common.join('')}`;
+  const plans = planned.map(({ plan }) => plan);
+  // Whoever approves a recovery must see at once that it does not bring every guest back.
+  const down = plans.some(({ recovery }) => recovery) ? leftOut.filter(({ needless }) => !needless).length : 0;
+  const count = down > 0 ? `${planned.length} of ${planned.length + down} guests` : countOf(planned.length, 'guest');
+  const offNode = common.join('') === '' ? offNodeOfPlans(plans) : undefined;
+  return `${beginning}${count}${offNode ? ` of ${offNode} on other nodes` : common.join('')}`;
+}
+
+/** The one node that must be off for these plans, if there is one. */
+export function offNodeOfPlans(plans: readonly Pick<Plan, 'steps'>[]): string | undefined {
+  const [node, other] = new Set(plans.flatMap(({ steps }) => steps.flatMap(({ whileOff }) => whileOff?.node ?? [])));
+  return other === undefined ? node : undefined;
 }
 
 export const isLeftOut = ({ needless, sparesOthers }: Failure): boolean => Boolean(needless ?? sparesOthers);
 
 /** The guest's line of the plan then has the way on, and the other guests go ahead. */
 export function asLeftOut(error: Failed): Failed {
-  const { kind, what, why, next, rootLines, otherwise = cardText`Next: ${next}` } = error.failure;
+  const { kind, what, why, next, needs, isLeftToHa, rootLines, otherwise = cardText`Next: ${next}` } = error.failure;
+  const { brief = cardTextAsString(why) } = error.failure;
   const whole = rootLines === undefined ? { why: cardText`${why}. ${otherwise}` } : { why, rootLines };
-  return new Failed(failure(kind, { what, ...whole, next: '', sparesOthers: true }), { cause: error });
+  const rest = { brief, next: '', sparesOthers: true, ...(isLeftToHa && { isLeftToHa }) } as const;
+  return new Failed(failure(kind, { what, ...whole, ...rest, awaits: needs === 'any' ? undefined : needs }), {
+    cause: error,
+  });
+}
+
+export function asLeftOutGuest({ guest: { type, vmid, name, node }, failure }: RefusedGuest): LeftOutGuest {
+  const { awaits = [], brief, isLeftToHa, needless, rootLines } = failure;
+  const why = plainFailure(failure).why.replace(/:\n/, ': ').replaceAll('\n', '; ');
+  return { type, vmid, name, why, nodes: [...(node ? [node] : []), ...awaits], brief, isLeftToHa, needless, rootLines };
 }
 
 /** Says each reason once, with all the guests that have it, in lines that no chat cuts. */
-export function describeReasons(unplanned: readonly RefusedGuest[]): readonly string[] {
-  const byState = Map.groupBy(unplanned, ({ failure }) => (isLeftOut(failure) ? 'Left out' : 'Refused'));
-  const reasons = (['Refused', 'Left out'] as const).flatMap((state) => {
-    const texts = (byState.get(state) ?? []).map(({ guest, failure }) => ({
-      guest,
-      says: plainFailure(failure).why.replace(/:\n/, ': ').replaceAll('\n', '; '),
-    }));
-    // Without a total, guests are named even where all have the same reason.
-    const lines = sayOnce(texts, Number.POSITIVE_INFINITY);
-    return lines.flatMap((line) => `${state}: ${cardTextAsString(line)}`.match(LINE_PIECE) ?? []);
-  });
-  // Each stays whole, so that it can be copied.
-  const forRoot = unplanned.flatMap(({ guest, failure: { rootLines } }) =>
-    rootLines === undefined ? [] : `For ${guestLabel(guest)}, ${rootLines}`,
+function describeReasons(state: 'Refused' | 'Left out', guests: readonly LeftOutGuest[]): readonly string[] {
+  // Without a total, guests are named even where all have the same reason.
+  const lines = sayOnce(
+    guests.map((guest) => ({ guest, says: guest.why })),
+    Number.POSITIVE_INFINITY,
   );
-  return [...reasons, ...forRoot];
+  return lines.flatMap((line) => `${state}: ${cardTextAsString(line)}`.match(LINE_PIECE) ?? []);
+}
+
+/** The notes of a plan about these guests. Root's lines stay whole, so that they can be copied. */
+export const describeLeftOut = (leftOut: readonly LeftOutGuest[] = []): readonly string[] => [
+  ...describeReasons('Left out', leftOut),
+  ...leftOut.flatMap((guest) => (guest.rootLines === undefined ? [] : `For ${guestLabel(guest)}, ${guest.rootLines}`)),
+];
+
+/** For a card that shows the guests which are left out in its own way. */
+export function notesBesideLeftOut({ leftOut, notes = [] }: Pick<Plan, 'leftOut' | 'notes'>): readonly string[] {
+  const said = new Set(describeLeftOut(leftOut));
+  return notes.filter((note) => !said.has(note));
+}
+
+export function rootBlocksOfGuest(guest: LeftOutGuest): readonly CardText[] {
+  const [, place, line] = /^(.*?): (.*)$/s.exec(guest.rootLines ?? '') ?? [];
+  if (place === undefined || line === undefined) return [];
+  return [codeBlock(cardText`# For ${guestPart(guest, guestLabel(guest))}, ${place}:`, line)];
+}
+
+function describeRefusals(unplanned: readonly RefusedGuest[]): CardText {
+  const { refused = [], leftOut = [] } = Object.groupBy(unplanned, (one) =>
+    isLeftOut(one.failure) ? 'leftOut' : 'refused',
+  );
+  const blocks = unplanned.map(asLeftOutGuest).flatMap(rootBlocksOfGuest);
+  return joinLines([
+    ...describeReasons('Refused', refused.map(asLeftOutGuest)),
+    ...describeReasons('Left out', leftOut.map(asLeftOutGuest)),
+    ...(blocks.length > 0 ? ['Details has the lines with which root can do it.', ...blocks] : []),
+  ]);
 }
 
 /** Some guests of a request would be refused, and the others would not. */
@@ -81,7 +126,7 @@ export function jointRefusal(unplanned: readonly RefusedGuest[], planned: readon
   const all = countOf(unplanned.length + planned.length, 'guest');
   // A lack of quorum is not about any guest.
   const ofCluster = unplanned.find(({ failure }) => failure.kind === 'no-quorum')?.failure.why;
-  const why = ofCluster ?? describeReasons(unplanned).join('\n');
+  const why = ofCluster ?? describeRefusals(unplanned);
   const refused = unplanned.filter(({ failure }) => !failure.needless);
   const decisive = refused.filter(({ failure }) => !isLeftOut(failure));
   // An answer that is missing decides the kind, since planning then waits longer for it.

@@ -285,6 +285,8 @@ export interface Fact {
   readonly stands?: 'in-summary' | 'among-dangers' | 'in-details' | 'among-guests';
   /** Among the dangers, this code ranks it (danger-codes.ts). By default it is a caution. */
   readonly code?: DangerCode;
+  /** Its value is a line for a shell, and its label says what that does, and where. */
+  readonly isShell?: true;
   /** The card of the result repeats it. */
   readonly isInResult?: true;
   readonly claims?: readonly Claim[];

@@ -1,7 +1,7 @@
 import { keptBackupIn } from '../backups/kept-backups.ts';
 import type { StoredStep } from '../store/store.ts';
 import { quoteForShell } from '../text/shell-word.ts';
-import { isNodeCall, type PlannedStep } from './plan.ts';
+import { isNodeCall, type Plan, type PlannedStep } from './plan.ts';
 import type { RequestRecord } from './request.ts';
 
 /** The commands to type after a step went wrong. The node program logs every call of a run and how it ended. */
@@ -50,6 +50,10 @@ export function describeWhatStepsMade(steps: readonly PlannedStep[], rows: reado
   }
   return lines;
 }
+
+/** The first line of the note of a run whose other steps went on. */
+export const describeFailedSteps = (count: number, { steps }: Pick<Plan, 'steps'>): string =>
+  `${count} of ${steps.length} steps did not work`;
 
 export const describeOutcome = ({ says, state, note }: StoredStep): string =>
   `${says}: ${state === 'done' ? 'done' : note.replaceAll('\n', '; ')}`;

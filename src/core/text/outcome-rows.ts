@@ -14,18 +14,29 @@ import { namesOfGuests, stated } from './stated.ts';
 
 /** `on` is the node that has the guest, or will have it. Lengths of time are in seconds. */
 export type Outcome =
-  /** `age` is that of the data with which it starts. Without it, the row says that this is unknown. */
-  | { readonly is: 'will-start'; readonly from: 'backup' | 'replica'; readonly age?: number }
-  | { readonly is: 'will-start'; readonly from: 'shared-storage' | 'own-disks' }
+  /** `age` and `time` are those of the copy from which it starts. Without them, the row says that they are unknown. */
+  | {
+      readonly is: 'will-start';
+      readonly from: keyof typeof COPIES | 'shared-storage' | 'own-disks';
+      readonly age?: number;
+      readonly time?: string;
+    }
+  /** Nobody knows what a run has done with it. */
+  | { readonly is: 'unknown' }
+  /** Unless it has failed, the run has ended before its turn, or during it. */
+  | { readonly is: 'not-recovered'; readonly hasFailed?: boolean }
   | { readonly is: 'did-not-start'; readonly on?: string; readonly wasRestored?: boolean }
   /** Nothing is under way that would start it. `until` names the node whose return would. */
   | { readonly is: 'stays-down'; readonly until?: string }
   /** For a card that only reports, and does not know what comes next. */
   | { readonly is: 'down'; readonly since?: CardText }
+  | { readonly is: 'left-to-ha'; readonly isDoubted: boolean }
   | { readonly is: 'starting'; readonly on?: string }
   /** Without a claim, the loss is unknown. */
   | { readonly is: 'runs-with-loss'; readonly on?: string; readonly loss: readonly LossClaim[] }
   | { readonly is: 'runs'; readonly on?: string }
+  /** Its recovery has failed, and it was started from its own disks again. */
+  | { readonly is: 'runs-at-home'; readonly on: string }
   | { readonly is: 'moves'; readonly as: 'offline'; readonly downtime?: number }
   | { readonly is: 'moves'; readonly as: 'running' | 'stopped' }
   | { readonly is: 'stays'; readonly on: string };
@@ -46,14 +57,25 @@ export interface OutcomeRows {
   readonly details: readonly CardText[];
 }
 
+/** The sources that may lack a guest's last changes, in the words for one guest and for several. */
+const COPIES = {
+  backup: ['a backup', 'backups'],
+  replica: ['a replica', 'replicas'],
+  'old-disks': ['its old disks', 'their old disks'],
+} as const;
+
 const ORDER: readonly Outcome['is'][] = [
   'will-start',
+  'unknown',
+  'not-recovered',
   'did-not-start',
   'stays-down',
   'down',
+  'left-to-ha',
   'starting',
   'runs-with-loss',
   'runs',
+  'runs-at-home',
   'moves',
   'stays',
 ];
@@ -91,7 +113,9 @@ function figureOf(outcome: Outcome): number | undefined {
 
 /** What is unknown comes after every loss, and before "nothing". */
 function rankOf(outcome: Outcome): number {
-  if (outcome.is === 'will-start' && outcome.from !== 'backup' && outcome.from !== 'replica') return 0;
+  if (outcome.is === 'will-start' && !(outcome.from in COPIES)) return 0;
+  if (outcome.is === 'left-to-ha') return Number(outcome.isDoubted);
+  if (outcome.is === 'not-recovered') return Number(outcome.hasFailed ?? false);
   if (outcome.is === 'moves' && outcome.as !== 'offline') return outcome.as === 'running' ? 0 : -1;
   return figureOf(outcome) ?? 0.5;
 }
@@ -104,6 +128,9 @@ function kindOf(outcome: Outcome): string {
       return `${outcome.is} ${outcome.from} ${figure === undefined}`;
     case 'did-not-start':
       return `${outcome.is} ${outcome.wasRestored === true}`;
+    case 'not-recovered':
+    case 'left-to-ha':
+      return `${outcome.is} ${rankOf(outcome)}`;
     case 'stays-down':
       return `${outcome.is} ${outcome.until}`;
     case 'down':
@@ -156,7 +183,8 @@ function describeRow(row: Row): CardText {
   const cause = sharedCause(row);
   if (!isSentence) return cause ? cardText`${claimed}: ${names}. ${cause}` : cardText`${claimed}: ${names}`;
   if (!cause) return cardText`${names} ${claimed}.`;
-  return cardText`${names} ${claimed}${row[0].outcome.is === 'did-not-start' ? ':' : '.'} ${cause}`;
+  const isError = row[0].outcome.is === 'did-not-start' || row[0].outcome.is === 'not-recovered';
+  return cardText`${names} ${claimed}${isError ? ':' : '.'} ${cause}`;
 }
 
 /** The claims go with the first words. */
@@ -174,6 +202,16 @@ function wordsOf(row: Row): { readonly ofOne?: CardText; readonly ofSeveral: Car
   switch (outcome.is) {
     case 'will-start':
       return { ofSeveral: describeSource(outcome, row) };
+    case 'unknown':
+      return { ofSeveral: 'Result unknown' };
+    case 'not-recovered':
+      if (outcome.hasFailed) return both('could not be recovered', 'could not be recovered');
+      return both('was not recovered', 'were not recovered');
+    case 'left-to-ha':
+      if (outcome.isDoubted) return both('is left to HA, and may stay down', 'are left to HA, and may stay down');
+      return both('is left to HA', 'are left to HA');
+    case 'runs-at-home':
+      return both(`runs${on} again, from its own disks`, `run${on} again, from their own disks`);
     case 'did-not-start':
       if (!outcome.wasRestored) return both(`did not start${on}`, `did not start${on}`);
       return both(`was restored${on}, but did not start`, `were restored${on}, but did not start`);
@@ -214,10 +252,12 @@ function describeSource(worst: Extract<Outcome, { is: 'will-start' }>, row: Row)
   const isOne = row.length === 1;
   if (worst.from === 'shared-storage') return 'From shared storage, with nothing missing';
   if (worst.from === 'own-disks') return `From ${isOne ? 'its' : 'their'} own disks`;
-  const copies = isOne ? `a ${worst.from}` : `${worst.from}s`;
-  const ages = row.flatMap(({ outcome }) => figureOf(outcome) ?? []).map(formatAge);
-  if (ages.length === 0) return `From ${copies} of unknown age`;
-  return `From ${copies} that ${isOne ? 'is' : 'are'} ${new Set(ages).size > 1 ? 'up to ' : ''}${ages[0]} old`;
+  const copies = COPIES[worst.from][isOne ? 0 : 1];
+  if (worst.age === undefined) return `From ${copies} of unknown age`;
+  const age = formatAge(worst.age);
+  const isAlike = row.every(({ outcome }) => formatAge(figureOf(outcome) ?? 0) === age);
+  if (isAlike && worst.time) return `From ${copies} of ${worst.time}, ${age} old`;
+  return `From ${copies} that ${isOne && worst.from !== 'old-disks' ? 'is' : 'are'} ${isAlike ? '' : 'up to '}${age} old`;
 }
 
 function detailsOf(row: Row): readonly CardText[] {

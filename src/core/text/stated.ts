@@ -30,6 +30,7 @@ import { bold, guestsPart, nodePart, timePart, vmidAndName } from './parts.ts';
 export const stated = {
   copies: stateCopies,
   rejoin: stateRejoin,
+  orderToRejoin: stateOrderToRejoin,
   haStart: stateHaStart,
   haMoveBack: stateHaMoveBack,
   loss: stateLoss,
@@ -109,6 +110,10 @@ function stateRejoin(claim: RejoinClaim, beginsSentence = false): CardText {
   if (claim.isSafe) return [claimed(`${claim.node} may be started or reconnected now.`, claim)];
   const order = claimed(`${beginsSentence ? 'Do' : 'do'} not start or reconnect`, claim);
   return [bold(order), ' ', bold({ ...nodePart(claim.node), staysOff: true })];
+}
+
+function stateOrderToRejoin(node: string): CardClaim {
+  return claimed(`start or reconnect ${node}`, { kind: 'rejoin', node, isSafe: true });
 }
 
 const NOT_STARTED_WORDS = {

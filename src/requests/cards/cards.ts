@@ -40,9 +40,7 @@ export function requestCard(request: RequestRecord, scene: RequestCardContext): 
   if (request.plan.members && hasResult) return jointResultCard(request, scene, doneCard);
   switch (request.state) {
     case 'waiting': {
-      const preview = request.plan.members
-        ? previewOfSeveral(request.plan, scene.command)
-        : scene.command?.preview(request.plan);
+      const preview = request.plan.members ? previewOfSeveral(request, scene) : scene.command?.preview(request.plan);
       const offers = [...risks, preview]
         .flatMap((part) => part?.offers ?? [])
         .map((offer) => asAlternativeTo(request, offer));

@@ -1,7 +1,8 @@
 import { MINUTE, toMs } from '../../core/basics/time-units.ts';
+import { notesBesideLeftOut } from '../../core/changes/joint-text.ts';
 import type { Card, CardText } from '../../core/chat/card.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
-import type { ChangeCommand, PlanPreview, ResultLapse } from '../../core/commands/command.ts';
+import type { ChangeCommand, PlanPreview, PreviewOfSeveral, ResultLapse } from '../../core/commands/command.ts';
 import type { PolicyVerdict } from '../../core/people/policy.ts';
 import { lastTurnOf } from '../../core/plans/due.ts';
 import { membersOfPlan } from '../../core/plans/members.ts';
@@ -79,7 +80,8 @@ export function planCard(
   scene: RequestCardContext,
 ): Card & Required<Pick<Card, 'lines' | 'details'>> {
   const { plan } = request;
-  const preview = plan.members ? previewOfSeveral(plan, scene.command) : previewOf(plan, scene.command);
+  const ofSeveral = plan.members && previewOfSeveral(request, scene);
+  const preview = ofSeveral ?? previewOf(plan, scene.command);
   const isAlone = ![...scene.verdict.needs, ...request.votes].some(
     ({ kind }) => kind === 'approvals' || kind === 'approve',
   );
@@ -88,7 +90,8 @@ export function planCard(
     return contentOfPlan({ ...request, plan: fitted }, shown, isAlone);
   };
   // The risks of a joint plan are those of its members, and are shown with them.
-  let content = contentOf(plan.members ? { ...plan, risks: [] } : plan, preview);
+  const notes = ofSeveral?.rows ? notesBesideLeftOut(plan) : plan.notes;
+  let content = contentOf(plan.members ? { ...plan, risks: [], notes } : plan, preview);
   let blocks = preview.code;
   let previews = [preview];
   if (plan.members) {
@@ -96,7 +99,7 @@ export function planCard(
       const shown = previewOf(own, scene.commandNamed?.(own.command));
       return { plan: own, shown, ...contentOf(own, shown) };
     });
-    content = joinContents(plan, content, members);
+    content = joinContents(plan, content, members, ofSeveral);
     // All guests get the same script and arguments.
     if (runsSiteScript(plan)) blocks = members[0]?.shown.code;
     previews = members.map(({ shown }) => shown);
@@ -142,10 +145,14 @@ function agedFactsLines({ createdAt, plan, startedAt }: RequestRecord, { now, zo
 const previewOf = (plan: Plan, command: ChangeCommand | undefined): PlanPreview =>
   command?.preview(withEarlierFactsPlaced(plan)) ?? { title: plan.title, tone: 'plain', facts: plan.observations };
 
-export const previewOfSeveral = (plan: Plan, command: ChangeCommand | undefined): PlanPreview => ({
-  ...previewOf(plan, undefined),
-  ...command?.previewOfSeveral?.(membersOfPlan(plan).map((member) => member.plan)),
-});
+export function previewOfSeveral(
+  { createdAt, plan }: RequestRecord,
+  { command, zone }: RequestCardContext,
+): PlanPreview & PreviewOfSeveral {
+  const plans = membersOfPlan(plan).map((member) => member.plan);
+  const request = { leftOut: plan.leftOut ?? [], madeAt: createdAt, zone };
+  return { ...previewOf(plan, undefined), ...command?.previewOfSeveral?.(plans, request) };
+}
 
 /** Every card of a request ends with its id, its cluster, who asked and who approved. */
 export function requestFooter(request: RequestRecord, scene: Pick<RequestCardContext, 'nameOf' | 'steps'>): string {

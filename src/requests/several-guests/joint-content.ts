@@ -1,10 +1,11 @@
 import type { CardText } from '../../core/chat/card.ts';
 import { lengthOfLines } from '../../core/chat/card-limits.ts';
+import type { PreviewOfSeveral } from '../../core/commands/command.ts';
 import type { Plan } from '../../core/plans/plan.ts';
 import { BOOT_WAIT_BEFORE_NEXT_MINUTES, rebootAwaitedBy } from '../../core/plans/power-results.ts';
 import { lostClusterOf } from '../../core/recovery/lost-cluster.ts';
 import { cardTextAsString } from '../../core/text/card-text.ts';
-import { inPieces } from '../../core/text/folded.ts';
+import { blocksIn, inPieces } from '../../core/text/folded.ts';
 import { fillSlots, nameGuests, numberGuests, sayOnce } from '../../core/text/say-once.ts';
 import { triesEveryGuest } from '../../runs/locks.ts';
 import { isJointRecovery } from '../../runs/queue.ts';
@@ -12,8 +13,6 @@ import type { PlanContent } from '../cards/plan-layout.ts';
 
 /** So many guests get a line each. */
 const MOST_ROWS = 8;
-/** The rows that a command words itself say more than titles, so more of them are shown. */
-const MOST_OWN_ROWS = 20;
 /** If dangers and names together are longer, a chat may cut the list. It then has only numbers, and Details the names. */
 const ROOM_FOR_NAMES = 2800;
 
@@ -22,6 +21,7 @@ export function joinContents(
   joint: Plan,
   ofSet: PlanContent,
   members: readonly (PlanContent & { plan: Plan })[],
+  { rows, saysForAll = [] }: PreviewOfSeveral = {},
 ): PlanContent {
   const once = (textsOf: (member: (typeof members)[number]) => readonly CardText[]) => {
     const texts = members.flatMap((member) =>
@@ -29,10 +29,14 @@ export function joinContents(
     );
     // The first lines of all guests come first, so that lines about the same thing stand together.
     texts.sort((a, b) => a.n - b.n);
-    return sayOnce(texts, members.length);
+    // A block to paste must stay as it is.
+    const { words = [], blocks = [] } = Object.groupBy(texts, ({ says }) =>
+      blocksIn(says).length > 0 ? 'blocks' : 'words',
+    );
+    return [...sayOnce(words, members.length), ...blocks.map(({ says }) => says)];
   };
   const codes = new Set(members.flatMap(({ dangers }) => dangers.map(({ code }) => code)));
-  const dangers = [...codes].flatMap((code) => {
+  const dangers = [...codes.difference(new Set(saysForAll))].flatMap((code) => {
     const texts = once((member) => member.dangers.filter((danger) => danger.code === code).map(({ says }) => says));
     const isExpected = members.some(({ dangers }) => dangers.some((one) => one.code === code && one.isExpected));
     return texts.map((says) => ({ code, says, isExpected }));
@@ -64,17 +68,16 @@ export function joinContents(
     heading.push(
       `After a VM with a guest agent, the next waits up to ${BOOT_WAIT_BEFORE_NEXT_MINUTES} minutes for its answer.`,
     );
-  const rows = members.flatMap(({ row }) => row ?? []);
-  const hasRows = rows.length === members.length;
-  const showsRows = hasRows && rows.length <= MOST_OWN_ROWS;
-  if (showsRows) order = rows;
   // The title names a guest that is the only one left.
-  else order = members.length > 1 ? [...heading, ...order] : [];
-  const lines = [...order, ...ofSet.lines, ...once(({ summary, lines }) => (hasRows ? lines : [...summary, ...lines]))];
-  const details = [...(areNamesLong ? [names] : []), ...ofSet.details, ...once((member) => member.details)];
-  details.push(...(showsRows ? heading : rows), ...(isLong && differOnlyInNode ? titles : []));
+  const list = rows?.lines ?? (members.length > 1 ? [...heading, ...order] : []);
+  const ownLines = once(({ summary, row, lines }) => (rows ? lines : [...summary, ...(row ? [row] : []), ...lines]));
+  const lines = [...list, ...ofSet.lines, ...ownLines];
+  const ofGuests = [...ofSet.details, ...once((member) => member.details)];
+  const details = rows
+    ? [...members.flatMap(({ row }) => row ?? []), ...rows.details, ...ofGuests, ...heading]
+    : [...(areNamesLong ? [names] : []), ...ofGuests, ...(isLong && differOnlyInNode ? titles : [])];
   return {
-    summary: hasRows ? once(({ summary }) => summary) : [],
+    summary: ofSet.summary,
     hasReason: members.some(({ hasReason }) => hasReason),
     dangers: [...ofSet.dangers, ...dangers],
     lines: lines.flatMap(inPieces),

@@ -1,8 +1,9 @@
 import { nodeInvitedBy } from '../../core/alerts/keep-off.ts';
+import { notesBesideLeftOut, offNodeOfPlans } from '../../core/changes/joint-text.ts';
 import type { CardText, CommandOffer } from '../../core/chat/card.ts';
 import { LONGEST_CARD_LINE, leadingLinesWithin } from '../../core/chat/card-limits.ts';
-import type { CardWithOffers } from '../../core/commands/command.ts';
-import { splitLeftovers } from '../../core/plans/leftover-lines.ts';
+import type { CardWithOffers, OutcomesOfSeveral } from '../../core/commands/command.ts';
+import { describeFailedSteps, splitLeftovers } from '../../core/plans/leftover-lines.ts';
 import { optionsForAnybody } from '../../core/plans/people-of-plan.ts';
 import { titleInSentence } from '../../core/plans/plan-title.ts';
 import { awaitedBoots } from '../../core/plans/power-results.ts';
@@ -11,9 +12,11 @@ import type { RequestRecord } from '../../core/plans/request.ts';
 import { runsSiteScript } from '../../core/plans/script-stop.ts';
 import { optionsWithoutSetTime } from '../../core/plans/set-time.ts';
 import { sameRequestFor } from '../../core/plans/some-guests.ts';
+import { lostClusterOf } from '../../core/recovery/lost-cluster.ts';
 import { asCode, cardText, cardTextAsString } from '../../core/text/card-text.ts';
 import { inPieces } from '../../core/text/folded.ts';
 import { countOf } from '../../core/text/format.ts';
+import { outcomeRows } from '../../core/text/outcome-rows.ts';
 import { hasOwnCommand, sayOnce } from '../../core/text/say-once.ts';
 import { truncate } from '../../core/text/untrusted.ts';
 import { isJointRecovery } from '../../runs/queue.ts';
@@ -29,6 +32,7 @@ import {
   readMemberResults,
   wasRestoreStopped,
 } from './member-results.ts';
+import { firstAndRest, titleWithCounts, withoutLabel } from './outcomes-card.ts';
 
 /** On a card that is too long, causes and warnings get this much beside the numbers of all guests. */
 const ROOM_FOR_TEXT = 1000;
@@ -53,26 +57,25 @@ export function jointResultCard(
   const done = inState(guests, 'done').map((guest) => ({ ...guest, card: doneCard(guest.request, guest.scene) }));
   const warned = done.filter(({ card }) => card.tone !== 'good' && card.tone !== 'busy');
   const { commands, stillThere } = splitLeftovers(request, scene.adminLogin);
+  const byHand = commands.length > 0 ? [['# To check or clear it by hand:', ...new Set(commands)].join('\n')] : [];
+  const members = guests.map((guest) => ({ ...runOf(guest), state: guest.state }));
+  const outcomes = scene.command?.outcomesOfSeveral?.(members, plan.leftOut ?? []);
+  if (outcomes)
+    return cardWithRows(request, scene, guests, { ...outcomes, code: [...(outcomes.code ?? []), ...byHand] });
+
   const problems = problemLines(request, guests, stillThere);
-  const runs = done.map((guest) => ({ plan: guest.request.plan, run: { ...guest.request, steps: guest.scene.steps } }));
-  const summary = done.length > 0 ? scene.command?.resultOfSeveral?.(runs) : undefined;
-  const mayNodeRun = scene.audit?.some(({ body }) => body['signOfLife']);
-  // Where a guest runs after a recovery is news, also if all went well.
-  const isFolded =
-    done.length > MOST_TICKS && done.every(({ card }) => card.tone === 'good') && !isJointRecovery(request);
+  const summary = done.length > 0 ? scene.command?.resultOfSeveral?.(done.map(runOf)) : undefined;
+  const isFolded = done.length > MOST_TICKS && done.every(({ card }) => card.tone === 'good');
   const results = [warned, done.filter((guest) => !warned.includes(guest))]
     .flatMap((some) => [
       ...(isFolded ? listMemberResults('Done', some) : resultTitles(some)),
       ...(summary ? [] : joinTexts(some, 'lines', guests.length)),
     ])
-    .concat(summary?.lines ?? [])
-    // A recovery that was cut short does not say that its node may return: that may be what has ended it.
-    .filter((line) => (!mayNodeRun && inState(guests, 'not-begun', 'refused').length === 0) || !nodeInvitedBy(line));
+    .concat(summary?.lines ?? []);
   const { lines: next, offers } = waysToGoOn(request, guests, scene.root);
   const notes = plan.notes ?? [];
-  const byHand = commands.length > 0 ? [['# To check or clear it by hand:', ...new Set(commands)].join('\n')] : [];
-  // What a failed script has printed matters most, and so does the start of a guest that is still down.
-  const failed = inState(runsSiteScript(plan) || isJointRecovery(request) ? guests : [], 'failed').flatMap((guest) => {
+  // What a failed script has printed matters most.
+  const failed = inState(runsSiteScript(plan) ? guests : [], 'failed').flatMap((guest) => {
     const card = ownFailedCard(guest);
     return card ? [{ ...guest, card }] : [];
   });
@@ -111,6 +114,79 @@ export function jointResultCard(
   return { ...fitted, lines: [...lines, ...next] };
 }
 
+const runOf = ({ request, scene }: MemberResult) => ({ plan: request.plan, run: { ...request, steps: scene.steps } });
+
+/** The guests that are down come before everything of unknown length, and each guest's own story is in Details. */
+function cardWithRows(
+  request: RequestRecord,
+  scene: RequestCardContext,
+  guests: readonly MemberResult[],
+  outcomes: OutcomesOfSeveral,
+): CardWithOffers {
+  const { plan, state } = request;
+  const { code = [], warnings = [] } = outcomes;
+  const troubled = inState(guests, 'unknown', 'failed', 'refused', 'stopped');
+  const mayNodeRun = scene.audit?.some(({ body }) => body['signOfLife']) ?? false;
+  const isCutShort = mayNodeRun || guests.some((guest) => guest.state !== 'done' && guest.state !== 'failed');
+  const rows = outcomeRows(outcomes.guests);
+  const ofSteps = inState(guests, 'done').flatMap((guest) => stepWarningLines(guest.request, guest.scene.steps));
+
+  const stillThere = splitLeftovers(request).stillThere.flatMap((text) => text.split('\n'));
+  // The row of a guest that did not start says where it is.
+  const isInRow = (line: string) => plan.steps.some(({ sparesRest }) => sparesRest === line);
+  const left = stillThere.filter((line) => !isInRow(line));
+  const isCount = (line: string) => line === describeFailedSteps(Number.parseInt(line, 10), plan);
+  const ofRun = firstAndRest(noteLines(request, troubled).filter((line) => !isCount(line)));
+  const others = firstAndRest([
+    ...(left.length > 0 ? ['Still there:', ...left] : []),
+    ...ofSteps,
+    ...notesBesideLeftOut(plan),
+  ]);
+
+  const goOn = waysToGoOn(request, guests, scene.root);
+  // A recovery that was cut short does not say that its node may return: that may be what has ended it.
+  const isTrue = (line: CardText) => !isCutShort || !nodeInvitedBy(line);
+  const step = goOn.lines.length > 0 || mayNodeRun ? goOn.lines : (outcomes.next ? [outcomes.next] : []).filter(isTrue);
+  const offers = (outcomes.offers ?? []).map(({ style, ...offer }) =>
+    step === goOn.lines ? offer : { ...offer, style },
+  );
+
+  const hasWarnings = outcomes.hasWarnings === true || ofSteps.length > 0;
+  const offNode = offNodeOfPlans([plan]) ?? lostClusterOf(plan)?.nodes.join(', ');
+  const counted = isCutShort ? undefined : titleWithCounts(outcomes.guests, offNode, state !== 'done');
+  const result =
+    state === 'done' && hasWarnings && !plan.isPartial
+      ? 'Done, with WARNINGS'
+      : resultInWords(request, scene, guests, 0);
+  const toneIfDone = hasWarnings || counted !== undefined || plan.isPartial ? 'warning' : 'good';
+  const stories = troubled.flatMap((guest) => [...troubleLines(guest), ...(ownFailedCard(guest)?.details ?? [])]);
+  const card: CardWithOffers = {
+    title: counted ?? `${result}: ${titleInSentence(plan)}`,
+    tone: state === 'done' ? toneIfDone : 'bad',
+    lines: [
+      ...ofRun.first,
+      ...warnings,
+      ...rows.lines,
+      ...others.first,
+      ...(outcomes.lines ?? []).filter(isTrue),
+      ...step,
+    ],
+    code: code.length > 0 ? code : undefined,
+    offers: [...goOn.offers, ...offers].slice(0, MOST_OFFERS),
+    details: [
+      ...ofRun.rest,
+      ...others.rest,
+      ...stories.map(withoutLabel),
+      ...stillThere.filter(isInRow),
+      ...rows.details,
+      ...(outcomes.details ?? []).map(withoutLabel),
+      ...(state === 'done' ? [] : begunStepLines(scene.steps)),
+    ],
+    footer: requestFooter(request, scene),
+  };
+  return fitFailureToCard(card, request.id, scene.root);
+}
+
 const inState = (guests: readonly MemberResult[], ...states: readonly MemberResult['state'][]) =>
   guests.filter(({ state }) => states.includes(state));
 
@@ -129,16 +205,20 @@ function resultInWords(
 }
 
 /** The note and the leftovers of a run repeat what its steps have said, which is shown once. */
-function problemLines({ note, state }: RequestRecord, guests: readonly MemberResult[], stillThere: readonly string[]) {
+function problemLines(request: RequestRecord, guests: readonly MemberResult[], stillThere: readonly string[]) {
   const troubled = inState(guests, 'unknown', 'failed', 'refused', 'stopped');
+  const lines = troubled.flatMap(troubleLines);
+  const left = stillThere.flatMap((text) => text.split('\n')).filter((line) => !lines.includes(line));
+  if (left.length > 0 && request.state === 'failed' && troubled.length > 0) left.unshift('Still there:');
+  return [...lines, ...noteLines(request, troubled), ...left];
+}
+
+function noteLines({ note }: RequestRecord, troubled: readonly MemberResult[]): readonly string[] {
   const causes = troubled
     .flatMap(({ scene }) => failedRows(scene))
     .flatMap((row) => row.note.split('\n').filter(Boolean));
-  const lines = troubled.flatMap(troubleLines);
   const ofRun = note.split('\n').filter((line) => line !== '' && !causes.some((cause) => line.endsWith(cause)));
-  const left = stillThere.flatMap((text) => text.split('\n')).filter((line) => !lines.includes(line));
-  if (left.length > 0 && state === 'failed' && troubled.length > 0) left.unshift('Still there:');
-  return [...lines, ...ofRun.map(capitalizeUnlessName), ...left];
+  return ofRun.map(capitalizeUnlessName);
 }
 
 const failedRows = ({ steps }: RequestCardContext) =>

@@ -1,3 +1,4 @@
+import type { MemberState } from '../../core/commands/command.ts';
 import { STOPPED_RESTORE_ROW } from '../../core/operations/guest/recovery-calls.ts';
 import { currentMember, membersOfPlan, rowsOfMember } from '../../core/plans/members.ts';
 import { type RequestRecord, RUNNING_STATES, type StepRecord } from '../../core/plans/request.ts';
@@ -5,9 +6,6 @@ import { vmidAndName } from '../../core/text/parts.ts';
 import { isJointRecovery } from '../../runs/queue.ts';
 import type { RequestCardContext } from '../cards/plan-card.ts';
 import { isUndoStep } from '../cards/step-lines.ts';
-
-/** With `stopped`, somebody has stopped the run half way through this guest. With `refused`, a new check has. */
-export type MemberState = 'unknown' | 'failed' | 'refused' | 'stopped' | 'under-way' | 'done' | 'not-begun';
 
 /** What has become of one guest of a joint run. `request` and `scene` are those that its single request would have. */
 export interface MemberResult {

@@ -1,61 +1,137 @@
-import type { Card, CardText } from '../../../../src/core/chat/card.ts';
-import type { PlanPreview } from '../../../../src/core/commands/command.ts';
+import { nextStep } from '../../../../src/core/alerts/advice.ts';
+import type { Card } from '../../../../src/core/chat/card.ts';
+import type {
+  JointRequest,
+  MemberRun,
+  OutcomesOfSeveral,
+  PlanPreview,
+  PreviewOfSeveral,
+} from '../../../../src/core/commands/command.ts';
+import type { Danger } from '../../../../src/core/plans/dangers.ts';
+import type { LeftOutGuest } from '../../../../src/core/plans/left-out.ts';
 import type { Plan } from '../../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../../src/core/plans/request.ts';
 import { GUEST_NOUN } from '../../../../src/core/pve/type-words.ts';
-import { asCode, cardText, commandText } from '../../../../src/core/text/card-text.ts';
+import { cardText, commandText } from '../../../../src/core/text/card-text.ts';
 import { verbatim } from '../../../../src/core/text/parts.ts';
 import { sayOnce } from '../../../../src/core/text/say-once.ts';
 import { previewCard, resultCard } from '../../../cards/change-cards.ts';
+import { leftOutOutcomes, rootBlocksOf } from '../left-out-guests.ts';
 import { BACKUP_AGE } from '../plan-restore.ts';
+import { guestOf } from '../restore-cards.ts';
+import { type Comeback, comebackRows, describeAll, describeWorstLoss } from '../several-guests-plan.ts';
+import { outcomeOfMember, stepForLeftOut, stepToRecoverAgain, stepToStart } from '../several-guests-result.ts';
 import type { SpareIntent } from './intent.ts';
 import { keepFromBootingLine } from './root-line.ts';
 
-/** The cards of a recovery on a spare. They are posted for the spare, so they name the lost nodes, but not their cluster. */
+/**
+ * The cards of a recovery on a spare, which is always a request for several guests. They are posted for the spare, so
+ * they name the lost nodes, but not their cluster.
+ */
 
 type SparePlan = Plan<SpareIntent>;
 
+const ageOf = ({ observations }: SparePlan) => observations.find(({ label }) => label === BACKUP_AGE);
+const describeSource = (plan: SparePlan) =>
+  `${plan.intent.vmid} ${plan.intent.name} on ${plan.intent.node}: backup of ${ageOf(plan)?.value ?? ''}`;
+
 export function previewOnSpare(plan: SparePlan): PlanPreview {
-  const { lost, name, node, proof, twinOn, vmid } = plan.intent;
-  const nodes = lost.nodes.join(', ');
-  const age = plan.observations.find(({ label }) => label === BACKUP_AGE);
-  const lines = twinOn ? [`Its stopped copy on ${twinOn} is set aside first, and keeps its disks.`] : [];
+  const { lost, proof, twinOn } = plan.intent;
+  const firewall = plan.observations.filter(({ label }) => label === 'Firewall');
+  const lines = [
+    ...(twinOn ? [`Its stopped copy on ${twinOn} is set aside first, and keeps its disks.`] : []),
+    ...firewall.map(({ value }) => `${value}.`),
+  ];
   const card = previewCard(plan, lines, {
-    summary: cardText`${nodes} ${lost.nodes.length > 1 ? 'count' : 'counts'} as off. ${verbatim(proof)}`,
-    dangers: [
-      {
-        code: 'destroys-data',
-        says: `${nodes} must be switched off, and stay so: nothing keeps it from booting its guests, which then run twice. The result has root’s line against that.`,
-      },
-    ],
-    facts: plan.observations.filter((fact) => fact !== age),
+    facts: plan.observations.filter((fact) => fact !== ageOf(plan) && !firewall.includes(fact)),
     details: [
       'A guest keeps its number, name, MAC address and start order. Permissions, snapshots, replication and HA are in no backup.',
+      'Nothing keeps the lost host from booting its guests. The result has root’s line against that.',
     ],
-    states: { lost: lost.cluster },
+    states: { lost: lost.cluster, seen: proof.replace(/^.*? saw: /s, '') },
   });
-  return { ...card, row: `${vmid} ${name} on ${node}: backup of ${age?.value ?? ''}` };
+  return { ...card, row: describeSource(plan) };
+}
+
+export function previewOfAllOnSpare(plans: readonly SparePlan[], request: JointRequest): PreviewOfSeveral {
+  const { lost = { nodes: [] }, proof = '' } = plans[0]?.intent ?? {};
+  const nodes = lost.nodes.join(', ');
+  const comebacks = plans.map((plan): Comeback => ({ plan, from: 'backup', at: plan.intent.at }));
+  const homes = [...new Set(plans.map(({ intent }) => intent.home))].join(' or ');
+  const guests = plans.length > 1 ? 'these guests run twice and their' : 'the guest runs twice and its';
+  const dangers: Danger[] = [
+    {
+      code: 'destroys-data',
+      says: `${nodes} must be switched off, and stay off. If ${lost.nodes.length > 1 ? 'one' : 'it'} boots, ${guests} data diverges.`,
+    },
+    {
+      code: 'older-copy',
+      says: `${describeAll(plans)} latest data and settings. ${describeWorstLoss(comebacks, request) ?? ''} Only ${homes} has what is missing.`,
+    },
+  ];
+  // A twin in a third cluster is a danger of its own.
+  const isOnlyAtBoot = plans.every(({ risks }) =>
+    risks.every((one) => one.code !== 'runs-twice' || one.isOfSilentCluster),
+  );
+  const rows = comebackRows(comebacks, request);
+  const sighting = cardText`${nodes} ${lost.nodes.length > 1 ? 'count' : 'counts'} as off. ${verbatim(proof)}`;
+  return {
+    dangers,
+    saysForAll: isOnlyAtBoot ? ['older-copy', 'runs-twice'] : ['older-copy'],
+    rows: { ...rows, lines: [...rows.lines, sighting] },
+  };
 }
 
 export const resultOnSpare = (plan: SparePlan, run: RunRecord): Card =>
-  resultCard(`${plan.intent.guest} runs on ${plan.intent.node}`, run, linesAfterRecovery([plan]));
+  resultCard(`${plan.intent.guest} runs on ${plan.intent.node}`, run);
 
 /** So many guests fit into one line of any chat. */
 const GUESTS_PER_LINE = 12;
 const LASTING_DANGERS = ['backups-end', 'backups-unencrypted', 'firewall-off', 'address-fits-no-network'];
 
-export function linesAfterRecovery(plans: readonly SparePlan[]): readonly CardText[] {
+/** Root's line stays on the card, since the bot may be down when the lost host boots. */
+export function outcomesOnSpare(
+  members: readonly MemberRun<SpareIntent>[],
+  leftOut: readonly LeftOutGuest[],
+): OutcomesOfSeveral {
+  const plans = members.filter(({ state }) => state === 'done').map(({ plan }) => plan);
+  const failed = members.filter(({ state }) => state === 'failed');
+  const stopped = failed.filter(({ plan, run }) => progressOnSpare(plan, run));
+  const outcomes = members.map((member) => {
+    const on = member.plan.intent.node;
+    const notStarted = {
+      guest: guestOf(member.plan),
+      outcome: { is: 'did-not-start', on, wasRestored: true },
+    } as const;
+    return outcomeOfMember(member, on, stopped.includes(member) ? notStarted : undefined);
+  });
+  const guests = [...outcomes, ...leftOutOutcomes(leftOut, undefined)];
   const lasting = plans.flatMap(({ risks, target }) =>
     risks.filter(({ code }) => LASTING_DANGERS.includes(code)).map(({ says }) => ({ guest: target, says })),
   );
-  const atHome = plans.map(({ intent: { home, type, vmid } }) => ({ node: home, type, vmid }));
-  const againstBoot = [...Map.groupBy(atHome, ({ node }) => node)].flatMap(([node, guests]) => [
-    `Nothing keeps ${node} from booting these guests again. Boot it with the guests’ network unplugged, and type there as root, which deletes nothing:`,
-    ...Map.groupBy(guests, (_, index) => Math.floor(index / GUESTS_PER_LINE))
-      .values()
-      .map((some) => cardText`${asCode(keepFromBootingLine(some))}`),
-  ]);
-  return [...againstBoot, ...sayOnce(lasting, plans.length)];
+  const nodes = stopped.map(({ plan }) => plan.intent.node);
+  const step = stepToStart(stopped, nodes, 'fix the cause') ?? stepToRecoverAgain(failed);
+
+  const atHome = Map.groupBy(plans, ({ intent }) => intent.home);
+  const homes = [...atHome.keys()].join(' or ');
+  const how = `only with the guests’ network unplugged, and then type the line below there. It deletes nothing.`;
+  const warning = `Nothing keeps ${homes} from booting these guests again.`;
+  const againstBoot =
+    plans.length > 0 && nextStep({ id: 'keep-from-booting', says: `boot ${homes} ${how}`, needs: [] });
+  return {
+    guests,
+    lines: [...sayOnce(lasting, plans.length), ...(againstBoot ? [step ? `${warning} Boot it ${how}` : warning] : [])],
+    next: step?.next ?? (againstBoot || stepForLeftOut(guests)),
+    offers: step?.offers,
+    code: [...atHome].map(([node, own]) => linesAgainstBoot(node, own).join('\n')),
+    details: [...plans.map(describeSource), ...rootBlocksOf(leftOut)],
+  };
+}
+
+function linesAgainstBoot(node: string, plans: readonly SparePlan[]): readonly string[] {
+  const guests = plans.map(({ intent: { type, vmid } }) => ({ node, type, vmid }));
+  const portions = Map.groupBy(guests, (_, index) => Math.floor(index / GUESTS_PER_LINE));
+  return [`# As root on ${node}:`, ...[...portions.values()].map(keepFromBootingLine)];
 }
 
 /** The run keeps a guest that was restored and has not started. */

@@ -1,11 +1,11 @@
 import { asLeftOut } from '../../../../src/core/changes/joint-text.ts';
-import type { ChangeCommand, CommandOption, PlanContext } from '../../../../src/core/commands/command.ts';
+import type { ChangeCommand, CommandOption, MemberRun, PlanContext } from '../../../../src/core/commands/command.ts';
 import { Failed, fail, refusingAs } from '../../../../src/core/failure.ts';
-import type { AnyIntent, Plan } from '../../../../src/core/plans/plan.ts';
+import type { AnyIntent } from '../../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../../src/core/pve/guest-label.ts';
 import { lostClusterOption, optional } from '../../../options/index.ts';
 import type { RecoverOptions } from '../command.ts';
-import { linesAfterRecovery, previewOnSpare, progressOnSpare, resultOnSpare } from './cards.ts';
+import { outcomesOnSpare, previewOfAllOnSpare, previewOnSpare, progressOnSpare, resultOnSpare } from './cards.ts';
 import { isSparePlan, type SpareIntent } from './intent.ts';
 import { planOnSpare } from './plan.ts';
 import { assertClusterIsOff, readLostCluster } from './proof.ts';
@@ -17,7 +17,7 @@ export function withRecoveryOnSpare(
   recover: ChangeCommand<RecoverOptions, AnyIntent>,
 ): ChangeCommand<Options, AnyIntent> {
   const { needsSsh, options } = recover;
-  const areOnSpare = (plans: readonly Plan[]) => plans.every(isSparePlan);
+  const isOnSpare = (member: MemberRun): member is MemberRun<SpareIntent> => isSparePlan(member.plan);
   return {
     ...recover,
     options: { ...options, lost: optional(lostClusterOption) },
@@ -53,13 +53,13 @@ export function withRecoveryOnSpare(
       }
     },
     preview: (plan) => (isSparePlan(plan) ? previewOnSpare(plan) : recover.preview(plan)),
-    previewOfSeveral: (plans) => (areOnSpare(plans) ? {} : (recover.previewOfSeveral?.(plans) ?? {})),
+    previewOfSeveral: (plans, request) =>
+      plans.every(isSparePlan)
+        ? previewOfAllOnSpare(plans, request)
+        : (recover.previewOfSeveral?.(plans, request) ?? {}),
     result: (plan, run) => (isSparePlan(plan) ? resultOnSpare(plan, run) : recover.result(plan, run)),
-    resultOfSeveral(done) {
-      const plans = done.map(({ plan }) => plan);
-      const card = areOnSpare(plans) ? { lines: linesAfterRecovery(plans) } : recover.resultOfSeveral?.(done);
-      return { title: '', tone: 'good', ...card };
-    },
+    outcomesOfSeveral: (members, leftOut) =>
+      members.every(isOnSpare) ? outcomesOnSpare(members, leftOut) : recover.outcomesOfSeveral?.(members, leftOut),
     failedResult: (plan, run) => (isSparePlan(plan) ? undefined : recover.failedResult?.(plan, run)),
     progress: (plan, run) => (isSparePlan(plan) ? progressOnSpare(plan, run) : recover.progress?.(plan, run)),
   };

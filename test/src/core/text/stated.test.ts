@@ -101,6 +101,7 @@ const ROWS: Record<keyof typeof stated, readonly Row[]> = {
     loss('lost up to 5 min', [{ atMost: 300, ifOff: 226 }], { isShort: true }),
     loss('no saved data lost', [{ atMost: 0 }], { isShort: true }),
   ],
+  orderToRejoin: [['start or reconnect pve1', stated.orderToRejoin(node), [{ kind: 'rejoin', node, isSafe: true }]]],
   lossIfOff: [
     one('lost up to 3 min 46 s', { kind: 'loss', vmid, atMost: 300, ifOff: 226 }, (claim) => stated.lossIfOff([claim]) ?? ''),
   ],
