@@ -23,30 +23,31 @@ function topOf(options: Record<string, string>, around: Around = {}) {
   return answerOf('top', options, world, around);
 }
 
-test('top shows ten guests, led by the busiest of each measure', async () => {
+test('top has a row for each measure with its three leaders, and Details has ten', async () => {
   const rates = [traffic(301, { disk: 80 * MIB, network: 0 }), traffic(302, { disk: 0, network: 9 * MIB })];
-  const { table, lines } = await topOf({}, { traffic: rates });
-  expect(table?.rows).toHaveLength(10);
-  expect(table?.rows.slice(0, 5)).toEqual([
-    ['319 g19', 'ovh2', '19 % of 2 cores', 'unknown', 'unknown', 'unknown'],
-    ['305 g5', 'ovh2', '5 % of 2 cores', '900 MiB', 'unknown', 'unknown'],
-    ['301 g1', 'ovh2', '1 % of 2 cores', 'unknown', '80 MiB/s', '0 B/s'],
-    ['302 g2', 'ovh1', '2 % of 2 cores', 'unknown', '0 B/s', '9 MiB/s'],
-    ['318 g18', 'ovh1', '18 % of 2 cores', 'unknown', 'unknown', 'unknown'],
+  const { table, lines, details } = await topOf({}, { traffic: rates });
+  expect(table?.rows).toEqual([
+    ['Most CPU', '319 g19 0.38 cores, 318 g18 0.36 cores, 317 g17 0.34 cores'],
+    ['Most memory', '305 g5 900 MiB'],
+    ['Most disk', '301 g1 80 MiB/s'],
+    ['Most network', '302 g2 9 MiB/s'],
   ]);
+  expect(details?.[0]).toMatch(
+    /^Busiest by CPU: 319 g19 on ovh2 19 % of 2 cores, .*, 310 g10 on ovh1 10 % of 2 cores$/,
+  );
   expect(lines).toContain('Disk and network are averages from the last 30 s, and unknown for 18 guests.');
 });
 
 test('top of one node leaves out the guests of the others, and hidden ones', async () => {
   const card = await topOf({ node: 'OVH1' }, { traffic: [traffic(302, { disk: MIB })], sees: (vmid) => vmid !== 302 });
-  expect(card.table?.rows.map(([, node]) => node)).toEqual(Array(9).fill('ovh1'));
+  expect(card.table?.rows).toEqual([['Most CPU', '318 g18 0.36 cores, 316 g16 0.32 cores, 314 g14 0.28 cores']]);
   expect(JSON.stringify(card)).not.toMatch(/302|ovh2|MiB\/s/);
 });
 
 test('an old rate is unknown, and whoever may not list guests gets none', async () => {
   const old = await topOf({}, { traffic: [traffic(301, { disk: MIB, at: NOW / 1000 - 3600 })] });
   expect(old.lines).toContainEqual(expect.stringContaining('Disk and network are unknown'));
-  expect(old.table?.rows[0]).toEqual(['319 g19', 'ovh2', '19 % of 2 cores', 'unknown', '', '']);
+  expect(old.table?.rows.map(([measure]) => measure)).toEqual(['Most CPU', 'Most memory']);
   expect((await topOf({}, { may: (action) => action === 'node.list' })).table).toBeUndefined();
 });
 

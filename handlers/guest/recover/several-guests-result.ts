@@ -105,16 +105,15 @@ function describeOldDisks(done: readonly Member[]) {
   const copies = run && oldCopiesAfter(run)?.flatMap((report) => report.copies);
   const jobs = plans.flatMap((plan) => (isFromBackup(plan) ? [] : plan.intent.replication));
   const holds = plans.flatMap(({ intent }) => intent.holds ?? []);
-  const isBrief = copies?.every(isCopyKept) === true && !holds.some(({ byHand }) => byHand);
+  const isBrief = copies !== undefined && copies.every(isCopyKept) && !holds.some(({ byHand }) => byHand);
   const card = run && resultWithOldCopies('', run, { jobs, holds, hasTriedAll: true, isBrief });
   const { lines = [], details = [], code } = card ?? {};
   const onRestores = restored.map((plan) => ({ ...guestOf(plan), node: plan.intent.from }));
+  const nameOf = (vmid: number) => plans.find(({ target }) => target.vmid === vmid)?.target.name;
+  const kept = isBrief ? copies.map((copy) => ({ ...copy, name: nameOf(copy.vmid) })) : [];
   const running = done.filter((member) => outcomeOfRecovery(member).outcome.is === 'runs').length;
   return {
-    lines: [
-      ...keptLines(onRestores, isBrief ? (copies ?? []) : [], running),
-      ...lines.filter((line) => !adviceOf(line)),
-    ],
+    lines: [...keptLines(onRestores, kept, running), ...lines.filter((line) => !adviceOf(line))],
     step: lines.find(adviceOf),
     isAtRisk: card?.tone === 'warning' || code !== undefined || lines.some(ordersNodeOff),
     details,
@@ -131,7 +130,10 @@ function keptLines(restored: readonly KeptGuest[], copies: readonly JudgedCopy[]
     const claims = copies
       .filter((copy) => copy.node === node)
       .map(({ vmid }): Claim => ({ kind: 'copy', vmid, node, state: 'kept' }));
-    const whose = guests.length === running && running > 1 ? 'the recovered guests' : namesOfGuests(guests);
+    const whose =
+      guests.length === running && running > 1
+        ? 'the recovered guests'
+        : namesOfGuests(guests.toSorted((a, b) => a.vmid - b.vmid));
     return cardText`Only ${node} has the changes that ${whose} lost. ${{ says: 'It keeps them', claims }}, if its disks are intact.`;
   });
 }

@@ -38,7 +38,7 @@ export function contentOfPlan(request: RequestRecord, preview: PlanPreview, isAl
   });
   const dangers = [
     ...(preview.dangers ?? []).map(forReader),
-    ...plan.risks,
+    ...plan.risks.filter(({ isCovered }) => !isCovered),
     ...warnings.map((fact) => ({ code: fact.code ?? 'caution', says: factLine(fact) })),
   ].map((danger) => ({ ...danger, isExpected: expected.includes(danger.code) }));
   const isNoDanger = (line: CardText) =>
@@ -57,7 +57,11 @@ export function contentOfPlan(request: RequestRecord, preview: PlanPreview, isAl
       ...deciding.map((fact) => factLine(isReason(fact) ? { ...fact, value: [verbatim(reason)] } : fact)),
       ...(plan.notes ?? []),
     ],
-    details: [...otherFacts.filter((fact) => !deciding.includes(fact)).map(factLine), ...details],
+    details: [
+      ...plan.risks.filter(({ isCovered }) => isCovered).map(({ says }) => says),
+      ...otherFacts.filter((fact) => !deciding.includes(fact)).map(factLine),
+      ...details,
+    ],
     hasReason: deciding.some(isReason),
   };
 }

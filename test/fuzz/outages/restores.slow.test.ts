@@ -140,9 +140,11 @@ for (const scenario of [...new Set([...(askedFor === undefined ? [...SAMPLE, ...
         isUp: true,
       });
       const atHome = new RegExp(
-        `${vmid} app${vmid}( runs on pve2| belongs to pve2)|Not begun: .*${vmid}|✗ ${vmid} .*(undone|Stopped|FAILED)|\\? ${vmid} |^FAILED, nothing changed|Nothing to do`,
+        `${vmid} app${vmid}( runs on pve2| belongs to pve2)|not recovered: .*${vmid}|${vmid} app${vmid} was not recovered|✗ ${vmid} .*(undone|Stopped|FAILED)|\\? ${vmid} |^FAILED, nothing changed|Nothing to do`,
       );
-      expect(text, story).toMatch(isAway ? `${vmid} app${vmid} runs on pve1` : atHome);
+      expect(text, story).toMatch(
+        isAway ? new RegExp(`${vmid} app${vmid} runs on pve1|These run on pve1: .*${vmid}`) : atHome,
+      );
     }
 
     if (!cluster.node('pve2').powered) await simulator.plug('pve2');

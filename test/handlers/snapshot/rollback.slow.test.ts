@@ -109,6 +109,7 @@ test('a replicated, protected guest: what is lost is on the card, and afterwards
   addSnapshot(world, 117, 'before', 5);
   await world.alice.says('snapshot rollback 117 before');
   await world.alice.reads(
+    'will be lost, also on the replica',
     '117-0 to ovh4',
     'The next replication goes on from before and puts the replica back',
     'does not prevent a rollback',

@@ -127,7 +127,7 @@ test('a VM whose memory was kept runs on from it, without a start of ours', asyn
   world.snapshots[200] = [snapshot('golden', 3, { memory: true })];
   const plan = await planOf('snapshot rollback', { vmid: '200', snapshot: 'golden' }, world);
   expect(plan.steps.map((step) => step.name)).toEqual(['rollback']);
-  expect((commandNamed('snapshot rollback') as ChangeCommand).preview(plan).summary).toContain(
+  expect((commandNamed('snapshot rollback') as ChangeCommand).preview(plan).lines?.[0]).toContain(
     'memory are rolled back',
   );
 });
@@ -145,4 +145,18 @@ test.each([
   else world.broken = { snapshotSetup: 'timeout' };
   const { observations } = await planOf('snapshot rollback', { vmid: '103', snapshot: 'before-upgrade', start: 'no' }, world);
   expect(observations.find(({ label }) => label === 'Also rolled back')?.value).toBe(value);
+});
+
+// biome-ignore format: this is a table
+test.each([
+  ['has no line of its own where nothing has changed', {}, undefined],
+  ['names what has changed', { memory: 64, networks: [{ name: 'net7' }] }, 'These settings have changed since, and are rolled back too: memory, network.'],
+  ['names a disk that the snapshot lacks', { volumes: [] }, 'Disks added since then are detached: rootfs.'],
+  ['warns of all if the snapshot cannot be read', undefined, 'The guest’s size, network and mount points may be rolled back too. Disks added since then are detached.'],
+])('the danger of a rollback for the hardware %s, and policies always find it', async (_name, saved, says) => {
+  const world = fourNodes();
+  if (saved) world.snapshotSetups = { 103: saved as never };
+  else world.broken = { snapshotSetup: 'timeout' };
+  const { risks } = await planOf('snapshot rollback', { vmid: '103', snapshot: 'before-upgrade', start: 'no' }, world);
+  expect(risks.find(({ code }) => code === 'configuration-back')).toMatchObject(says ? { says } : { isCovered: true });
 });

@@ -62,7 +62,7 @@ const TWO_NODES: Outcomes = [
   ['Turn off pve2', 'were on pve2. Their oldest replica'],
   ['Run pvecm expected 1 on pve1', 'Start guests of pve2 elsewhere'],
   ['Press Start guests of pve2 elsewhere'],
-  ['Approve the start as Oscar', 'CT 104 pihole runs on pve1'],
+  ['Approve the start as Oscar', 'These run on pve1'],
   ['Turn pve2 on again', 'Return pve2 to normal'],
   ['Press Return pve2 to normal'],
   ['Approve the return as Oscar', 'pve2 is back to normal'],
@@ -72,7 +72,7 @@ const SPARE: Outcomes = [
   ['See whether the guests would come back', 'come back there with one approval.'],
   ['Turn off virt1', 'NO ANSWER from cluster demo'],
   ['Press Recover on spare'],
-  ['Approve the recovery as Oscar', 'CT 101 wiki runs on virt2'],
+  ['Approve the recovery as Oscar', 'These run on virt2'],
   ['Turn virt1 on again', 'Runs TWICE'],
 ];
 

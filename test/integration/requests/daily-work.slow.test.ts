@@ -40,7 +40,7 @@ test('top takes its rates from two polls, and a node’s card shows its IO delay
   world.clock.passes(60_000);
   await world.polls();
   await world.vera.says('top');
-  expect(await world.vera.reads('Busiest guests')).toMatch(/110 metabase .* Disk 50 MiB\/s/);
+  expect(await world.vera.reads('Busiest guests')).toMatch(/Most disk.*110 metabase 50 MiB\/s/);
   await world.vera.says('node show ovh1');
   expect(await world.vera.reads('Node ovh1 is up')).toMatch(/IO delay: [\d.]+ %/);
 });

@@ -28,7 +28,7 @@ export const dangersOnSpare = (guest: Restored, source: Source, spare: SpareSurr
 function backupDangers(guest: Restored, { backup }: Source, { jobs, storages }: SpareSurroundings): PlanDanger[] {
   if (!jobs) return [{ code: 'backup-jobs-unknown', says: 'It is unknown whether a job backs the guest up here.' }];
   const own = jobs.filter((job) => job.enabled && backupJobIncludes(job, guest));
-  if (own.length === 0) return [{ code: 'backups-end', says: 'The guest is not backed up here: no job takes it.' }];
+  if (own.length === 0) return [{ code: 'backups-end', says: 'The guest lacks a backup job here.' }];
   const isEncrypted = (id: string) => storages?.some((one) => one.id === id && one.encrypted);
   const open = [...new Set(own.map(backupJobStorage))].filter((id) => !isEncrypted(id));
   if (!backup.isEncrypted || open.length === 0) return [];

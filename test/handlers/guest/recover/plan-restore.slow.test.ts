@@ -51,12 +51,12 @@ test('an operator gets each guest from its best source, with the name and networ
     guest(104)!.config['mp0'] = 'local-zfs:subvol-104-disk-1,mp=/data,size=8G';
   });
   await world.oscar.says(`recover pve2 ${SAW}`);
-  const plan = await world.nina.reads('start or restore 3 guests', 'Only replicas and shared disks');
+  const plan = await world.nina.reads('start or restore 3 of 4 guests', 'Only replicas and shared disks');
   expect(plan.split('\n')[1]).toMatch(
-    /^Waiting for pve2 loses no data.*goes back to .*5 h.* ago, and takes about \d+ min\.$/,
+    /^Waiting for pve2 loses no data.*takes about \d+ min\. 102 guest102 and 1 more go back furthest, to \w+ \d\d:\d\d\.$/,
   );
   expect(plan).toMatch(/103 guest103 on pve1: backup of .* ago, not tested/);
-  expect(plan).toMatch(/Left out: 104 guest104: Restored, it would lack mp0 \/data.*recover it alone/);
+  expect(plan).toMatch(/104 guest104 stays down.*104 guest104: Restored, it would lack mp0 \/data.*recover it alone/s);
   const actions = (await world.request()).plan.guests?.flatMap((guest) =>
     guest.actions.map(({ action }) => `${guest.vmid} ${action}`),
   );
@@ -98,8 +98,8 @@ test('whoever may not restore, and a node with the old program, still get the re
   );
   await world.oscar.says(`recover pve2 ${SAW}`);
   const plan = await world.nina.reads('start VM 101 guest101 on pve1');
-  expect(plan).toMatch(/Left out: 102 guest102: You may not restore it/);
-  expect(plan).toMatch(/Left out: 103 guest103: .*too old.*bascule node update/);
+  expect(plan).toMatch(/102 guest102: You may not restore it/);
+  expect(plan).toMatch(/103 guest103: .*too old.*bascule node update/);
 });
 
 test('a backup that is gone after the approval costs only its guest, also where policies read labels', async () => {

@@ -27,16 +27,17 @@ test('one button, one proof and one approval start the guests that ran on a node
   const { nina, oscar } = world;
   expect(await oscar.reads('UNREACHABLE: pve2', 'Start guests of pve2 elsewhere…')).not.toMatch(/Start 10\d/);
   await oscar.fills('Start guests of pve2 elsewhere…', { seen: 'its lights are dark' });
-  const plan = await nina.reads('start 3 guests on pve1 instead of pve2');
-  expect(plan.split('\n').slice(1, 7)).toEqual([
+  const plan = await nina.reads('start 3 of 4 guests on pve1 instead of pve2');
+  expect(plan.split('\n').slice(1, 6)).toEqual([
     'pve2 counts as off. oscar saw: its lights are dark',
     expect.stringContaining('A failed ping is no proof'),
-    expect.stringContaining('Data written after the last replication is missing'),
-    ...[103, 102, 101].map((vmid) => expect.stringMatching(`^${vmid} guest${vmid} on pve1: replicated at .* ago$`)),
+    expect.stringMatching(/The guests lack their latest data\. .* back .*Only pve2 may still have what is missing/),
+    expect.stringMatching(/^From replicas .* old: 101 guest101, 102 guest102, 103 guest103$/),
+    '105 guest105 stays down until pve2 is back. It has no usable replica, and no backup was found.',
   ]);
   expect(plan).not.toContain('pending settings');
   expect(plan).toMatch(/Left out: 104 guest104, stopped before the outage.*recover/);
-  expect(plan).toMatch(/Left out: .*has no backup of VM 105 guest105.*It has no replica.*backup list/);
+  expect(plan).toMatch(/^105 guest105: .*has no backup of VM 105 guest105.*It has no replica.*backup list/m);
   expect(plan).not.toContain('Addresses not compared');
   for (const words of ['must be switched off', 'are dark', 'disabled until']) expect(count(plan, words)).toBe(1);
 
@@ -44,8 +45,8 @@ test('one button, one proof and one approval start the guests that ran on a node
   expect(await endOfRun(world)).toBe('done');
   expect(starts(world)).toEqual([103, 102, 101]);
   expect(runningOn(world, 'pve1')).toEqual([101, 102, 103]);
-  const result = await oscar.reads('Done, but NOT for all guests', 'no backup of VM 105');
-  for (const words of ['Next: ', 'are kept']) expect(count(result, words)).toBe(1);
+  const result = await oscar.reads('3 guests of pve2 run, 105 guest105 stays DOWN', 'no backup of VM 105');
+  for (const words of ['Next: start or reconnect pve2', 'It keeps them']) expect(count(result, words)).toBe(1);
 });
 
 test('a guest that fails to start is given back, and the others start, also across a restart of the bot', async () => {
@@ -58,7 +59,12 @@ test('a guest that fails to start is given back, and the others start, also acro
   expect(starts(world).sort()).toEqual([101, 102, 103]);
   expect(runningOn(world, 'pve1')).toEqual([102, 103]);
   expect(world.guest(101)?.node).toBe('pve2');
-  await world.oscar.reads('FAILED, 2 of 3 done', '✗ 101', 'Enabling replication job 101-0', 'Retry 101');
+  await world.oscar.reads(
+    '2 guests of pve2 run, 101 guest101 is DOWN',
+    '✗ 101',
+    'Enabling replication job 101-0',
+    'Retry 101',
+  );
   const isDisabled = (id: string) => world.simulator.world.state.jobs.get(id)?.disable === true;
   expect(['101-0', '102-0'].map(isDisabled)).toEqual([false, true]);
 });
@@ -129,7 +135,9 @@ test('on shared storage the guests are spread by memory, and those of HA are lef
   await world.simulator.unplug('pve2');
   await world.oscar.says(`recover pve2 ${SAW}`);
   const plan = await world.nina.reads('start 2 guests', 'guest101 on pve1', 'guest102 on pve3');
-  expect(plan).toMatch(/Left out: 103 guest103: HA manages this guest, and starts it on another node/);
+  expect(plan).toMatch(
+    /103 guest103 is left to HA\..*103 guest103: HA manages this guest, and starts it on another node/s,
+  );
   await world.oscar.says(`recover pve1 ${SAW}`);
   await world.oscar.reads('No guest of pve1 was started elsewhere', 'pve1 is online');
 });

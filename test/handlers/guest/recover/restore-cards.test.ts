@@ -21,7 +21,7 @@ test.each([
   ['failed', /^If the pool can be repaired/],
   ['empty', /^Recovering now goes back/],
 ])('the plan says whether waiting helps if the lost pool is %s', (lostPool, words) => {
-  expect(describeChoice([recovery({ lostPool })])).toMatch(words);
+  expect(describeChoice(recovery({ lostPool }))).toMatch(words);
 });
 
 // biome-ignore format: this is a table

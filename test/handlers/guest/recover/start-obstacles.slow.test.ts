@@ -26,7 +26,7 @@ test('the cards lead past a missing ISO image, bridge, device and data disk', as
   await losePve2(world);
   world.guest(104)!.config['scsi1'] = 'local-zfs:vm-104-disk-1,size=8G';
   await oscar.says(`recover pve2 ${SAW}`);
-  const plan = await nina.reads('start 3 guests');
+  const plan = await nina.reads('start 3 of 4 guests');
   expect(plan).toMatch(/101 .*pve1 lacks local:iso\/installer.iso, so the CD drive is emptied/);
   expect(plan).not.toMatch(/101 .*may fail to start/);
   expect(plan).toMatch(/^102 guest102, 103 guest103: If a start fails, .* stays stopped on pve1.* is kept/m);
@@ -34,7 +34,7 @@ test('the cards lead past a missing ISO image, bridge, device and data disk', as
   expect(await endOfRun(world)).toBe('failed');
   expect(runningOn(world, 'pve1')).toEqual([101]);
   expect([102, 103, 104].map((vmid) => world.guest(vmid)?.node)).toEqual(['pve1', 'pve1', 'pve2']);
-  const result = await oscar.reads('FAILED, 1 of 3 done', 'qm set 103 --delete hostpci0');
+  const result = await oscar.reads('1 guest of pve2 runs, 3 are DOWN', 'qm set 103 --delete hostpci0');
   expect(result).not.toContain('Retry');
 
   expect(await approve(world, /set vmid:102 \S+ \S+/.exec(result)![0])).toBe('done');
@@ -91,5 +91,8 @@ test('the others start beside a slow start, and its guest alone is given back wh
   expect(starts(world).sort()).toEqual([101, 102, 103]);
   expect(runningOn(world, 'pve1')).toEqual([102, 103]);
   expect(world.guest(101)?.node).toBe('pve2');
-  await oscar.reads('FAILED, 2 of 3 done', 'edit /etc/pve/nodes/pve2/qemu-server/101.conf on pve1');
+  await oscar.reads(
+    '2 guests of pve2 run, 101 guest101 is DOWN',
+    'edit /etc/pve/nodes/pve2/qemu-server/101.conf on pve1',
+  );
 });

@@ -18,15 +18,37 @@ const approved = (intent: object) => around({ previous: planWith({ intent: inten
 const ONLY_SHUT_DOWN = { steps: [{ name: 'shutdown' }], result: { title: /is shut down/ } };
 
 // biome-ignore format: this is a table
+const REQUEST = { leftOut: [], madeAt: 0, zone: 'UTC' };
+
 test.each<Row>([
   ['sets nothing aside unasked, even beside a running twin', ONLY_SHUT_DOWN],
   ['sets nothing aside with aside:no', ONLY_SHUT_DOWN, typed({ aside: 'no', backup: 'no' })],
-  ['sets the guest aside with aside:yes, and its cards say so', { intent: { asideBy: 'bot' }, preview: { states: { aside: true } }, result: { title: /is set aside on ovh1/ } }, aside],
-  ['refuses backup:yes alone, instead of making no backup', { refused: 'bad-input', next: /add aside:yes/ }, typed({ backup: 'yes' })],
+  [
+    'sets the guest aside with aside:yes, and its cards say so',
+    { intent: { asideBy: 'bot' }, preview: { states: { aside: true } }, result: { title: /is set aside on ovh1/ } },
+    aside,
+  ],
+  [
+    'refuses backup:yes alone, instead of making no backup',
+    { refused: 'bad-input', next: /add aside:yes/ },
+    typed({ backup: 'yes' }),
+  ],
   ['does not set a VM aside as a container', { refused: 'not-found' }, aside, typed({ vmid: '200' })],
-  ['keeps the approved time of the kept disks', { intent: { until: 5 } }, aside, approved({ asideBy: 'bot', until: 5 })],
-  ['takes nothing from an approved plan of another kind', { intent: { until: expect.toSatisfy((until: number) => until > 5) } }, aside, approved({ until: 5 })],
-])('a shutdown %s', (_, expected, ...given) => expectPlan('ct shutdown', expected, typed({ vmid: '103' }), runsOnSpare, ...given));
+  [
+    'keeps the approved time of the kept disks',
+    { intent: { until: 5 } },
+    aside,
+    approved({ asideBy: 'bot', until: 5 }),
+  ],
+  [
+    'takes nothing from an approved plan of another kind',
+    { intent: { until: expect.toSatisfy((until: number) => until > 5) } },
+    aside,
+    approved({ until: 5 }),
+  ],
+])('a shutdown %s', (_, expected, ...given) =>
+  expectPlan('ct shutdown', expected, typed({ vmid: '103' }), runsOnSpare, ...given),
+);
 
 const command = shutdownCommand('lxc');
 const run = { id: 'r-1', state: 'done', steps: [], left: [] } as const;
@@ -40,8 +62,8 @@ test('the plan of one guest or several offers to set older copies aside, which s
   const overwrites = planFor('103', { asideBy: 'bot', onward: { cluster: 'spare', way: 'overwrite' } });
   const offers = [{ options: { vmid: '103', aside: 'yes', cluster: 'spare' } }];
   expect(command.preview(overwrites)).toMatchObject({ offers });
-  expect(command.previewOfSeveral?.([overwrites, planFor('110', {})])).toMatchObject({ offers });
-  expect(command.previewOfSeveral?.([planFor('110', {})])).toEqual({});
+  expect(command.previewOfSeveral?.([overwrites, planFor('110', {})], REQUEST)).toMatchObject({ offers });
+  expect(command.previewOfSeveral?.([planFor('110', {})], REQUEST)).toEqual({});
 });
 
 test('the result of several guests offers a restore elsewhere only for those that were set aside', () => {

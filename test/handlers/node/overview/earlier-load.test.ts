@@ -60,14 +60,17 @@ const expectTop = (expected: unknown, ...given: Given[]) =>
     ...given,
   );
 
-const BUSY = ['200 win', expect.any(String), '97 % of 4 cores', '1 GiB', '2 KiB/s', 'unknown'];
-const QUIET = ['103 robotoff', 'ovh1', '10 % of 2 cores', 'unknown', 'unknown', 'unknown'];
+const BOTH = [
+  ['Most CPU', '200 win 3.9 cores, 103 robotoff 0.20 cores'],
+  ['Most memory', '200 win 1 GiB'],
+  ['Most disk', '200 win 2 KiB/s'],
+];
 const AVERAGES = /^Averages from \d\d:\d\d .* to \d\d:\d\d/;
 
 // biome-ignore format: this is a table
 test.each<Row>([
-  ['names the guest that was busy, though it is stopped now', { tone: 'plain', lines: [AVERAGES], table: { rows: [BUSY, QUIET] } }, keeping(103, 200), guest(200, { status: 'stopped' })],
-  ['gives a gap no row', { lines: [AVERAGES, /^Nothing was recorded.*: 300/], table: { rows: [[...QUIET.slice(0, 4), '', '']] } }, keeping(103), guest(300, {})],
+  ['names the guest that was busy, though it is stopped now', { tone: 'plain', lines: [AVERAGES], table: { rows: BOTH } }, keeping(103, 200), guest(200, { status: 'stopped' })],
+  ['gives a gap no row', { lines: [AVERAGES, /^Nothing was recorded.*: 300/], table: { rows: [['Most CPU', '103 robotoff 0.20 cores']] } }, keeping(103), guest(300, {})],
   ['warns of a history that cannot be read', { tone: 'warning', lines: [AVERAGES, /could not be read.*: 200 win/] }, keeping(103, 200), unreadable(200)],
   ['does not ask a node that is off', { title: /is unknown$/, tone: 'warning' }, keeping(103), off('ovh1')],
   ['asks for a node among many guests', { refused: 'bad-input', next: /top node:/ }, manyGuests(101)],

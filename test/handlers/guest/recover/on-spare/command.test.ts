@@ -76,9 +76,20 @@ test('a fault of the bot is not passed off as a guest that is left out', async (
 
 test('the cards of a recovery on a spare say how to keep the lost host from booting its guests', async () => {
   const onSpare = planWith(await plan(asked()));
-  expect(JSON.stringify(command.preview(onSpare).dangers)).toContain('virt1 must be switched off, and stay so');
-  for (const result of [command.result(onSpare, run), command.resultOfSeveral?.([{ plan: onSpare, run }])])
-    expect(JSON.stringify(result?.lines)).toContain('virt1/lxc/150');
+  const preview = command.previewOfSeveral?.([onSpare], { leftOut: [], madeAt: 0, zone: 'UTC' });
+  expect(JSON.stringify(preview?.dangers)).toContain('virt1 must be switched off, and stay off');
+  expect(command.outcomesOfSeveral?.([{ plan: onSpare, run, state: 'done' }], [])?.code?.[0]).toContain(
+    'virt1/lxc/150',
+  );
+});
+
+test.each([
+  ['the lost host is part of the order to keep that off', { isOfSilentCluster: true }, true],
+  ['another cluster keeps its own danger', {}, false],
+] as const)('on the card, a twin on %s', async (_, twin, isMerged) => {
+  const onSpare = planWith({ ...(await plan(asked())), risks: [{ code: 'runs-twice', says: 'twice', ...twin }] });
+  const preview = command.previewOfSeveral?.([onSpare], { leftOut: [], madeAt: 0, zone: 'UTC' });
+  expect(preview?.saysForAll?.includes('runs-twice')).toBe(isMerged);
 });
 
 test('a recovery within the cluster keeps its own cards', async () => {
