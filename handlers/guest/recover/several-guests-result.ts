@@ -102,10 +102,11 @@ function describeOldDisks(done: readonly Member[]) {
   const plans = done.map(({ plan }) => plan);
   const restored = plans.filter((plan) => isFromBackup(plan) && plan.intent.lostPool !== 'empty');
   const run = joinOldCopies(done.filter(({ plan }) => checksOldCopies(plan)).map((one) => one.run));
-  const copies = run && oldCopiesAfter(run)?.flatMap((report) => report.copies);
+  const reports = run && oldCopiesAfter(run);
+  const copies = reports?.flatMap((report) => report.copies) ?? [];
   const jobs = plans.flatMap((plan) => (isFromBackup(plan) ? [] : plan.intent.replication));
   const holds = plans.flatMap(({ intent }) => intent.holds ?? []);
-  const isBrief = copies !== undefined && copies.every(isCopyKept) && !holds.some(({ byHand }) => byHand);
+  const isBrief = reports !== undefined && copies.every(isCopyKept) && !holds.some(({ byHand }) => byHand);
   const card = run && resultWithOldCopies('', run, { jobs, holds, hasTriedAll: true, isBrief });
   const { lines = [], details = [], code } = card ?? {};
   const onRestores = restored.map((plan) => ({ ...guestOf(plan), node: plan.intent.from }));

@@ -5,6 +5,7 @@ import type { LeftOutGuest } from '../../../../src/core/plans/left-out.ts';
 import { joinMembers } from '../../../../src/core/plans/members.ts';
 import { completePlan, type Plan } from '../../../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../../../src/core/plans/request.ts';
+import { nodeCall } from '../../../../src/core/verbs/call.ts';
 import { requestCard } from '../../../../src/requests/cards/cards.ts';
 import type { RequestCardContext } from '../../../../src/requests/cards/plan-card.ts';
 import { commandNamed } from '../../../support/commands/call-command.ts';
@@ -14,7 +15,7 @@ import { commandNamed } from '../../../support/commands/call-command.ts';
 const NOW = Date.parse('2027-01-13T10:00Z');
 const OLDER = [{ code: 'older-copy', says: 'It lacks data.' }] as const;
 
-/** The guest is on shared storage, and its plan has one step. */
+/** The guest is on shared storage, and its plan has two steps. */
 export function recovery(vmid: number, intent: object = {}, risks: Plan['risks'] = []): Plan {
   const name = `g${vmid}`;
   const start = startStep({ type: 'lxc', node: 'pve1', vmid, name } as never);
@@ -32,6 +33,7 @@ export function recovery(vmid: number, intent: object = {}, risks: Plan['risks']
     },
     risks,
     steps: [
+      { ...start, name: 'end-receive', call: nodeCall({ cluster: 'off', node: 'pve1' }, 'receive.end', { vmid }) },
       {
         ...start,
         whileOff: { node: 'pve2', since: 0 },
@@ -53,7 +55,7 @@ export const leftOut = (vmid: number, more: Partial<LeftOutGuest> = {}): LeftOut
 
 interface Circumstances extends Pick<Plan, 'leftOut' | 'notes'> {
   readonly state?: RequestRecord['state'];
-  /** The journal's row of each guest that has begun. */
+  /** The journal's row of the start, for each guest that has begun. */
   readonly rows?: readonly object[];
   readonly audit?: readonly object[];
 }
@@ -62,8 +64,21 @@ export function cardOfRecovery(plans: readonly Plan[], given: Circumstances = {}
   const { audit = [], leftOut, notes = describeLeftOut(leftOut), rows = [], state = 'waiting' } = given;
   const isPartial = leftOut ? leftOut.some(({ needless }) => !needless) : notes.length > 0;
   const plan = { ...plans[0], ...joinMembers(plans), title: 'Start them', leftOut, notes, isPartial };
-  const steps = rows.map((row, n) => ({ ...plan.steps[n], state: 'done', note: '', sent: 1, ...row }));
-  const request = { id: 'r1', action: 'ct.recover', state, plan, options: {}, note: '', left: [], votes: [] };
+  const steps = rows
+    .flatMap((row) => [{}, row])
+    .map((row, n) => ({ ...plan.steps[n], state: 'done', note: '', sent: 1, ...row }));
+  const request = {
+    id: 'r1',
+    command: 'ct recover',
+    requester: 'oscar',
+    action: 'ct.recover',
+    state,
+    plan,
+    options: {},
+    note: '',
+    left: [],
+    votes: [],
+  };
   const command = commandNamed('ct recover') as ChangeCommand;
   const scene = { steps, audit, root: '/pve ', zone: 'UTC', now: NOW, nameOf: String, verdict: { needs: [], why: '' } };
   return requestCard(

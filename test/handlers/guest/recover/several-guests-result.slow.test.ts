@@ -11,7 +11,6 @@ import type { SlackMessage } from '../../../support/platforms/slack.ts';
 /** The cards of a recovery as they stand before anybody presses Details, so that a new sentence shows in the diff. */
 
 async function expectGolden(message: SlackMessage, name: string): Promise<void> {
-  if (process.env['BASCULE_STORY']) console.log(closedCard(message));
   // The clock of a story runs on while the test does.
   const text = closedCard(message)
     .replace(/\d\d:\d\d(:\d\d)?/g, 'HH:MM')
@@ -39,7 +38,9 @@ async function approve(world: World): Promise<SlackMessage> {
   return world.nina.screen('Recovery PARTLY done', 'Next: ');
 }
 
-test('a recovery of awkward guests names all that stay down, and Details has root’s whole line for each', { timeout: 240_000 }, async () => {
+test('a recovery of awkward guests names all that stay down, and Details has root’s whole line for each', {
+  timeout: 240_000,
+}, async () => {
   const world = await openUntidySite();
   const plan = await askToRecover(world, 'pve2');
   await expectGolden(plan, 'recover-plan');
@@ -47,7 +48,6 @@ test('a recovery of awkward guests names all that stay down, and Details has roo
   await expectGolden(result, 'recover-partly-failed');
   for (const card of [plan, result]) {
     const opened = world.slack.visibleText(card);
-    if (process.env['BASCULE_STORY']) console.log(opened);
     expect(opened.match(/^# For (CT|VM) \d+ \w+, as root on pve\d:\n! pvecm nodes .* start \d+$/gm)).toHaveLength(5);
   }
 });
@@ -65,7 +65,9 @@ test('a recovery on the spare says each consequence once, and its result keeps r
   await world.dies('prod', 3);
   const plan = await world.types('recover virt1 cluster:spare seen:"I pulled its plug"');
   await expectGolden(plan.message, 'recover-on-spare-plan');
-  expect(plan.request?.plan.risks.map(({ code }) => code)).toEqual(expect.arrayContaining(['older-copy', 'runs-twice']));
+  expect(plan.request?.plan.risks.map(({ code }) => code)).toEqual(
+    expect.arrayContaining(['older-copy', 'runs-twice']),
+  );
   await world.approves(plan);
   await expectGolden((await world.finishes(plan)).message, 'recover-on-spare-result');
 });
