@@ -99,7 +99,7 @@ readonly: true
 #         replicateSchedule: '*/5'
 #       rules: { backup: true, swap: false }     # the house rules that you choose: docs/reference/guest-settings.md
 #       ssh:                                     # people's access to containers
-#         lease: 8h                              # without expires:
+#         lease: 8h                              # without for:; if written, also in place of a new container's 30 days
 #         longest: 90d                           # never allows access with no end
 #         sudo: true                             # people may ask for it; false: nobody gets sudo from the bot
 #         jump: { node: ovh1, host: ovh1.example.org }   # jump host; host is its address for people outside

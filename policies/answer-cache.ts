@@ -41,7 +41,15 @@ export class AnswerCache {
   #keyOf(question: PolicyQuestion): string {
     if (this.#previous && hasSameKey(this.#previous.question, question)) return this.#previous.key;
     const { person, action, resource, context } = question;
-    const key = JSON.stringify([person.id, person.schedule, person.roles, action, resource.type, context]);
+    const key = JSON.stringify([
+      person.id,
+      person.schedule,
+      person.roles,
+      person.isRequester,
+      action,
+      resource.type,
+      context,
+    ]);
     this.#previous = { question, key };
     return key;
   }

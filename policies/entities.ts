@@ -112,10 +112,13 @@ export function approvalsFrom({ approvals }: PolicyCircumstances, role: string):
   return Object.hasOwn(approvals, role) ? approvals[role]! : 0;
 }
 
-/** Whether the built-in role `requester` covers the question. Policies read this as `context.asRequester`. */
+/**
+ * Whether the built-in role `requester` covers the question. Policies read this as `context.asRequester`.
+ * Where the site has its own role of that name, only the advice after a refusal asks about a holder of the built-in one.
+ */
 export function asksAsRequester({ person, context }: PolicyQuestion, loaded: LoadedPolicies): boolean {
   const held = person.roles.flatMap((role) => loaded.roles.get(role) ?? []);
-  return !context.namesOthers && isRequester(held, loaded.siteRoles ?? {});
+  return !context.namesOthers && isRequester(held, person.isRequester ? {} : (loaded.siteRoles ?? {}));
 }
 
 /** An operator may ask for a rollback on a requester's terms. An admin has a permit of their own. */

@@ -1,11 +1,19 @@
 import type { Log } from '../src/core/log.ts';
 import type { PolicyJudge } from '../src/core/people/policy.ts';
-import type { RoleConfig } from '../src/core/people/roles.ts';
+import { hasOwnRequester, type RoleConfig } from '../src/core/people/roles.ts';
 import type { DoctorFinding } from '../src/core/site/doctor-finding.ts';
 import { countOf } from '../src/core/text/format.ts';
+import { mentionsOf } from './inspect.ts';
 import { CedarJudge } from './judge.ts';
 import { lint, type PolicyRemark } from './lint.ts';
-import { type LoadedPolicies, readPolicies, shippedPolicyFiles, sitePolicyFiles, skippedSiteFiles } from './read.ts';
+import {
+  type LoadedPolicies,
+  type Policy,
+  readPolicies,
+  shippedPolicyFiles,
+  sitePolicyFiles,
+  skippedSiteFiles,
+} from './read.ts';
 import { expandRoles } from './roles.ts';
 import { allPolicyActions, buildPolicySchema, type PolicyAction } from './schema.ts';
 import { readPreparsedPolicies } from './shipped.ts';
@@ -61,12 +69,29 @@ export function describePolicySources(options: PolicyOptions): { sources: string
 
 /** A site's own policies apply on top of every preset, also `solo`. They can require more approvals, but never fewer. */
 function load(options: PolicyOptions): LoadedPolicies {
-  const roles = expandRoles(options.roles);
   const actions = allPolicyActions(options.actions);
-  const schema = buildPolicySchema([...roles.keys()], actions);
+  const schema = buildPolicySchema([...expandRoles(options.roles).keys()], actions);
   const site = options.siteDir === undefined ? [] : sitePolicyFiles(options.siteDir);
   const shipped = shippedPolicyFiles(options.preset);
   const alreadyParsed = site.length === 0 ? readPreparsedPolicies(shipped) : undefined;
   const policies = alreadyParsed ?? readPolicies(shipped, site, schema);
-  return { policies, roles, siteRoles: options.roles, actions, schema, siteFiles: site, preset: options.preset };
+  const isRequesterNamed = policies.some((policy) => site.includes(policy.file) && namesRequester(policy));
+  const siteRoles = isRequesterNamed ? withRequesterNamed(options.roles) : options.roles;
+  const roles = expandRoles(siteRoles);
+  return { policies, roles, siteRoles, actions, schema, siteFiles: site, preset: options.preset };
 }
+
+/** The roles of the config, with what the site's policies decide about an entry `requester`. Throws like {@link loadPolicies}. */
+export function rolesUnderPolicies<R extends RoleConfig>(options: PolicyOptions & { readonly roles: R }): R {
+  const { roles, siteDir } = options;
+  if (siteDir === undefined || !givesBuiltInRequester(roles)) return roles;
+  return { ...roles, ...load(options).siteRoles };
+}
+
+const givesBuiltInRequester = (roles: RoleConfig): boolean => 'requester' in roles && !hasOwnRequester(roles);
+
+const withRequesterNamed = (roles: RoleConfig): RoleConfig =>
+  givesBuiltInRequester(roles) ? { ...roles, requester: { ...roles['requester'], isNamedByPolicy: true } } : roles;
+
+const namesRequester = ({ json, countedRoles }: Policy): boolean =>
+  [...mentionsOf(json).entities('Role'), ...countedRoles].includes('requester');

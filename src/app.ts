@@ -14,7 +14,7 @@ import { commands, schedules } from '../handlers/index.ts';
 import { sharedOptions } from '../handlers/options/index.ts';
 import { translateShellHabit } from '../handlers/shell-habits.ts';
 import { vocabulary } from '../handlers/vocabulary/index.ts';
-import { type ConfiguredNames, loadPolicies, type PolicyOptions } from '../policies/index.ts';
+import { type ConfiguredNames, loadPolicies, type PolicyOptions, rolesUnderPolicies } from '../policies/index.ts';
 import { Bot, type BotParts } from './bot.ts';
 import type { BasicParts } from './config/basic-parts.ts';
 import { readCaCertificate } from './config/file-permissions.ts';
@@ -65,6 +65,12 @@ export function commandsForPolicies({
 export function loadJudge(config: PolicySettings, log?: Log): PolicyJudge {
   return loadPolicies(policyOptions(config), log);
 }
+
+/** An entry `requester` under `roles` means something else where one of the site's policies names that role. */
+export const withRolesUnderPolicies = (config: Config): Config => ({
+  ...config,
+  roles: rolesUnderPolicies({ ...policyOptions(config), roles: config.roles }),
+});
 
 export function policyOptions(config: PolicySettings): PolicyOptions {
   return {
@@ -201,6 +207,7 @@ export function assembleBot(parts: AssemblyParts): Bot {
   }
   return new Bot({
     ...parts,
+    config: withRolesUnderPolicies(config),
     clusters: clustersWithKnownBackups(parts),
     ssh: parts.ssh ?? [],
     kubernetes: kubernetesByCluster(config),

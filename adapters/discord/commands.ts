@@ -57,14 +57,15 @@ interface CommandPath {
 }
 
 export interface MenuLength {
-  /** Each command is registered under one name only. */
+  /** Each command and each option is registered under one name only. */
   readonly shortMenu?: boolean;
 }
 
 /** The root commands for the menu, in the order of their nouns. Throws Failed internal when Discord would refuse one. */
 export function discordCommands(menu: readonly MenuEntry[], { shortMenu }: MenuLength = {}): DiscordCommand[] {
   const leftOut = shortMenu ? namesOutsideShortMenu(menu) : undefined;
-  const offered = commandPaths(menu).filter(({ entry }) => !leftOut?.has(entry.name));
+  const entries = shortMenu ? menu.map(withoutFormerNames) : menu;
+  const offered = commandPaths(entries).filter(({ entry }) => !leftOut?.has(entry.name));
   const roots = [...Map.groupBy(offered, (path) => path.root)].map(([root, paths]) => buildRootCommand(root, paths));
   if (roots.length > COMMANDS_MAX) failAsUnfit('the menu', `has ${roots.length} nouns, Discord allows ${COMMANDS_MAX}`);
   if (menu.some(({ name }) => name === PERSON_COMMAND)) roots.push(PERSON_MENU_COMMAND);
@@ -149,6 +150,11 @@ function buildSubcommand(verb: string, entry: MenuEntry): Subcommand {
   return options.length > 0 ? { ...subcommand, options } : subcommand;
 }
 
+const withoutFormerNames = (entry: MenuEntry): MenuEntry => ({
+  ...entry,
+  options: entry.options.map(({ formerly: _, ...option }) => option),
+});
+
 /** A renamed option has a field under each name. Neither can be required then, and the bot says when both are missing. */
 function withFormerNames({ options }: MenuEntry): readonly MenuOption[] {
   const current = options.map((option) => (option.formerly ? { ...option, required: false } : option));
@@ -158,21 +164,30 @@ function withFormerNames({ options }: MenuEntry): readonly MenuOption[] {
   return [...current, ...former];
 }
 
+/** `ct create` has three to five options more than Discord takes, depending on the menu and the clusters. */
+const RAREST_OF_CT_CREATE = ['until', 'mount', 'gateway6', 'address6', 'protection'];
+
 /** The picker of members needs a field too, and gets one if that many options can do without theirs. */
 function optionsWithoutField(entry: MenuEntry): readonly string[] {
   const options = withFormerNames(entry);
   const spare = options.filter(({ mayLackField }) => mayLackField).map(({ name }) => name);
   const surplus = options.length - COMMAND_OPTIONS_MAX;
-  // `ct create` has four options more than Discord takes, and five with several clusters.
-  if (spare.length === 0) return ['until', 'for', 'mount', 'github', 'gateway6'].slice(0, Math.max(0, surplus));
+  if (spare.length === 0) return RAREST_OF_CT_CREATE.slice(0, Math.max(0, surplus));
   const picker = options.some(({ takesPerson }) => takesPerson) ? 1 : 0;
   return spare.toReversed().slice(0, Math.max(0, surplus + picker));
 }
 
-/** An option without a field is typed after the value of another, and arrives as a part of that. */
+/** These had no field in earlier releases, so people have learnt to type them after the name. */
+const ONCE_WITHOUT_FIELD: ReadonlyMap<string, readonly string[]> = new Map([['ct create', ['for', 'github']]]);
+
+/**
+ * An option without a field is typed after the value of another, and arrives as a part of that. So does a former name
+ * in a line that is pasted where the short menu has no field for it.
+ */
 export function splitOffOptions(entry: MenuEntry, given: Readonly<Record<string, string>>): Record<string, string> {
   const options = { ...given };
-  for (const name of optionsWithoutField(entry)) {
+  const formerNames = entry.options.flatMap(({ name, formerly }) => (formerly && !(name in given) ? [formerly] : []));
+  for (const name of [...optionsWithoutField(entry), ...(ONCE_WITHOUT_FIELD.get(entry.name) ?? []), ...formerNames]) {
     for (const [field, text] of Object.entries(options)) {
       const [typed, value] = new RegExp(`\\s${name}:("[^"]+"|\\S+)`, 'i').exec(text) ?? [];
       if (!typed || !value || name in options) continue;

@@ -68,8 +68,8 @@ export function policyQuestion(
 export function readingContext(scene: PolicyScene): Pick<PolicyQuestion, 'person' | 'context'> {
   const cached = READ_CONTEXTS.get(scene);
   if (cached) return cached;
-  const { id, roles, schedule } = scene.person;
-  const person = schedule ? { id, roles, schedule } : { id, roles };
+  const { id, roles, schedule, isRequester } = scene.person;
+  const person = schedule ? { id, roles, schedule } : { id, roles, ...(isRequester && { isRequester }) };
   const shared = { person, context: initialCircumstances(scene, 'read') };
   READ_CONTEXTS.set(scene, shared);
   return shared;

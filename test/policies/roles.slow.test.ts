@@ -66,6 +66,21 @@ test('a site’s own role of that name keeps its meaning', () => {
   expect(answers).toEqual(['denied', 'denied', 'confirmation']);
 });
 
+const GROUP = { discordRoles: ['1'] };
+
+// biome-ignore format: this is a table
+test.each<[string, object, string | undefined, string]>([
+  ['only names a group', GROUP, undefined, 'approvals'],
+  ['only names a group, beside a policy for others', GROUP, 'forbid (principal in Role::"admin", action == Action::"ct.stop", resource)', 'approvals'],
+  ['is named in a comment', GROUP, '// Role::"requester"\nforbid (principal, action == Action::"ct.stop", resource)', 'approvals'],
+  ['is named in a scope', GROUP, 'permit (principal in Role::"requester", action == Action::"ct.stop", resource)', 'denied'],
+  ['is named in a condition', GROUP, 'permit (principal, action == Action::"ct.stop", resource) when { principal in [Role::"requester"] }', 'denied'],
+  ['has its votes counted', GROUP, 'forbid (principal, action == Action::"ct.stop", resource) unless { context.approvals.requester >= 1 }', 'denied'],
+  ['includes a role', { ...GROUP, includes: ['viewer'] }, undefined, 'denied'],
+])('with an entry requester that %s, a reboot gets the right answer', (_, requester, policy, expected) =>
+  expect(answer({ roles: { requester }, ...(policy && rule(policy)) }, 'ct.reboot')).toBe(expected),
+);
+
 describe.each(['team', 'strict', 'solo', 'lead'] as const)('an operator’s rollback under %s', (preset) => {
   // biome-ignore format: this is a table
   test.each<[string, object, unknown]>([

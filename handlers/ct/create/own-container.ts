@@ -1,11 +1,7 @@
-import { DAY } from '../../../src/core/basics/time-units.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import type { InitialAccessRequest } from './access.ts';
 import type { CtCreateIntent } from './intent.ts';
-
-/** The usual hours could be over before a requester hears of the approval, and each extension is another wait. */
-const OWN_ACCESS_SECONDS = 30 * DAY;
 
 /**
  * Fills in who gets access. `github:` alone means the one who asks. A requester's container comes with access for them;
@@ -13,13 +9,11 @@ const OWN_ACCESS_SECONDS = 30 * DAY;
  */
 export async function planWithOwnAccess<R extends InitialAccessRequest>(
   wanted: R,
-  { asker, defaults, everything, nodes, previous }: PlanContext<CtCreateIntent>,
+  { asker, everything, nodes, previous }: PlanContext<CtCreateIntent>,
   plan: (wanted: R) => Promise<PlanBody<CtCreateIntent>>,
 ): Promise<PlanBody<CtCreateIntent>> {
-  let own = { ...wanted, person: wanted.person ?? [asker.id] };
+  const own = { ...wanted, person: wanted.person ?? [asker.id] };
   if (!asker.isRequester) return plan(wanted.github === undefined ? wanted : own);
-  if ((wanted.for ?? wanted.until) === undefined)
-    own = { ...own, for: Math.min(OWN_ACCESS_SECONDS, defaults.ssh.longest) };
   const isAskedFor = (wanted.person ?? wanted.github ?? wanted.sudo ?? wanted.for ?? wanted.until) !== undefined;
   if (isAskedFor || previous?.intent.access) return plan(own);
   let noLogin = previous?.intent.noLogin;

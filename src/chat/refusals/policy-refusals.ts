@@ -5,7 +5,7 @@ import type { CardText } from '../../core/chat/card.ts';
 import type { Command } from '../../core/commands/command.ts';
 import { shownCommandName } from '../../core/commands/command.ts';
 import type { PolicyVerdict } from '../../core/people/policy.ts';
-import { BUILT_IN_ROLES } from '../../core/people/roles.ts';
+import { BUILT_IN_ROLES, hasOwnRequester } from '../../core/people/roles.ts';
 import type { SetTime } from '../../core/plans/plan.ts';
 import { formatSetTime } from '../../core/plans/set-time.ts';
 import { offerForOthers } from '../../core/plans/some-guests.ts';
@@ -64,7 +64,15 @@ function adviceAfterRefusal(asked: CommandInvocation, verdict: PolicyVerdict, pa
     (role) => !earlyDenial(command, { ...asked, person: { ...person, roles: [...person.roles, role] } }, parts),
   );
   if (needed === undefined || needed === 'admin') return ask;
+  if ((needed === 'operator' || person.roles.includes('requester')) && lacksOnlyBuiltInRequester(asked, parts))
+    return cardText`${ask}. For this you need the built-in role requester, which the config replaces with its own. To give it, ${parts.people.describeRoleHolders('admin')} renames ${asCode('requester:')} under ${asCode('roles:')} and writes ${asCode('includes: [requester]')} there`;
   return cardText`${ask}. For this you need the role ${needed}, which ${parts.people.describeRoleHolders('admin')} can give you`;
+}
+
+function lacksOnlyBuiltInRequester(asked: CommandInvocation, parts: ChatParts): boolean {
+  if (!hasOwnRequester(parts.config.roles)) return false;
+  const person = { ...asked.person, roles: [...asked.person.roles, 'requester', 'viewer'], isRequester: true as const };
+  return !earlyDenial(asked.parsed.command, { ...asked, person }, parts);
 }
 
 /** Replies `ct stop NOT ALLOWED: 110`, with whom to ask, or with a button for the time at which it is allowed. */

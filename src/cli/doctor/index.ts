@@ -1,6 +1,6 @@
 import { schedules } from '../../../handlers/index.ts';
 import { describePolicySources, lintPolicies } from '../../../policies/index.ts';
-import { connectBackupServers, namesKnownToPolicies, policyOptions } from '../../app.ts';
+import { connectBackupServers, namesKnownToPolicies, policyOptions, withRolesUnderPolicies } from '../../app.ts';
 import { type ConfigWithRemarks, readConfigWithRemarks } from '../../config/read.ts';
 import type { ClusterConfig, Config } from '../../config/schema.ts';
 import { isKeyIgnored } from '../../core/alerts/alert-keys.ts';
@@ -145,7 +145,7 @@ function policyFindings(config: Config): DoctorFinding[] {
       }),
     ),
   ];
-  if (hasOwnRequester(config.roles))
+  if (hasOwnRequester(withRolesUnderPolicies(config).roles))
     findings.push({
       about: 'roles',
       state: 'warning',

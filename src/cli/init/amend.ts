@@ -41,7 +41,7 @@ const amendmentsWith = ({ cluster, backupServer, secret }: MenuSteps): readonly 
   { label: 'secret', hint: 'replace a token or key', applies: () => true, run: secret.run },
   {
     label: 'lead',
-    hint: 'let admins confirm their own changes, and approve those of operators',
+    hint: 'let admins confirm their own changes, if they are seldom online together',
     applies: (draft) => !leadStep.isDone(draft),
     run: leadStep.run,
   },

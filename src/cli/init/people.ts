@@ -1,4 +1,5 @@
 import { CHAT_SERVICES, PLATFORMS } from '../../core/chat/platforms.ts';
+import { hasOwnRequester, type RoleConfig } from '../../core/people/roles.ts';
 import { askByName, type NamedChatEntity, type NameQuestion } from './ask-by-name.ts';
 import { firstSetUpService, SERVICE_SETUPS } from './chat-services.ts';
 import { clustersInDraft } from './proxmox-questions.ts';
@@ -66,7 +67,7 @@ export const leadStep: InitStep = {
 /** Resolves whether the preset `lead` was chosen. Otherwise the preset stays as it is. */
 export async function offerLead(prompter: Prompter, draft: ConfigDraft): Promise<boolean> {
   prompter.say(
-    'With the preset lead, admins confirm their own changes, and approve the risky ones of operators. Whoever steals the chat account of an admin can then stop, overwrite and destroy guests, and give SSH access, all alone.',
+    'With the preset lead, admins confirm their own changes, and approve the risky ones of operators. Choose it if your admins are seldom online together, as volunteers are. Whoever steals the chat account of an admin can then stop, overwrite and destroy guests, and give SSH access, all alone.',
   );
   const asks = 'Should admins confirm their own changes, without an approval?';
   if (!(await prompter.confirm({ name: 'lead', asks, initial: false }))) return false;
@@ -105,7 +106,9 @@ export async function addColleague(prompter: Prompter, draft: ConfigDraft): Prom
   if (isListed(draft, person))
     return prompter.say(`${person.name} is listed already. Their roles stand under people: in the config.`);
   const asks = `What may ${person.name} do?`;
-  const own = draft.get(['roles', 'requester']) !== undefined && { hint: 'the role that your config defines' };
+  const own = hasOwnRequester((draft.get(['roles']) ?? {}) as RoleConfig) && {
+    hint: 'the role that your config defines',
+  };
   const from = ROLE_CHOICES.map((choice) => ({ ...choice, ...(choice.value === 'requester' && own) }));
   const role = await prompter.choose({ name: 'role', asks, from, initial: 'viewer', confirmsPart: true });
   addPerson(draft, person, role);

@@ -2,7 +2,7 @@ import { expandRoles } from '../../../policies/index.ts';
 import { plainGuestResource, verdictForCommand } from '../../access/command-verdict.ts';
 import { roleTable } from '../../access/people.ts';
 import type { PolicyGuest } from '../../access/policy-questions.ts';
-import { commandsForPolicies, loadJudge } from '../../app.ts';
+import { commandsForPolicies, loadJudge, withRolesUnderPolicies } from '../../app.ts';
 import { readConfig } from '../../config/read.ts';
 import type { Config } from '../../config/schema.ts';
 import type { PlannedSizes } from '../../core/changes/change.ts';
@@ -18,7 +18,7 @@ import { print } from '../print.ts';
 
 /** Runs `bascule policy explain`. The command may be typed with quotes or without. */
 export function explainPolicy(words: readonly string[], options: OptionValues): void {
-  const config = readConfig(options.config, process.env, 'none');
+  const config = withRolesUnderPolicies(readConfig(options.config, process.env, 'none'));
   const commands = commandsForPolicies(config);
   const parts = { config, judge: loadJudge(config), roles: expandRoles(roleTable(config)), commands };
   const command = words.join(' ');

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expandRoles } from '../../../policies/index.ts';
 import { roleTable } from '../../access/people.ts';
-import { commandsForPolicies, loadJudge } from '../../app.ts';
+import { commandsForPolicies, loadJudge, withRolesUnderPolicies } from '../../app.ts';
 import { readConfig } from '../../config/read.ts';
 import type { Config } from '../../config/schema.ts';
 import { fail } from '../../core/failure.ts';
@@ -13,7 +13,7 @@ import { testPolicies } from './cases.ts';
 
 /** Runs `bascule policy test`, and resolves with the exit code: 1 when a test failed. */
 export async function runPolicyTests(files: readonly string[], options: OptionValues): Promise<0 | 1> {
-  const config = readConfig(options.config, process.env, 'none');
+  const config = withRolesUnderPolicies(readConfig(options.config, process.env, 'none'));
   const commands = commandsForPolicies(config);
   const parts = { config, judge: loadJudge(config), roles: expandRoles(roleTable(config)), commands };
   const testFiles = files.length > 0 ? files : findTestFiles(config);

@@ -2,10 +2,11 @@ import type { PlannedSizes } from '../changes/change.ts';
 import type { Guest, GuestLabels, GuestType } from '../cluster/guests.ts';
 import type { GuestWithCommand } from '../plans/some-guests.ts';
 import { countOf } from '../text/format.ts';
+import type { Person } from './person.ts';
 
 /** What policies are asked: may this person take this action on this resource, in these circumstances? */
 export interface PolicyQuestion {
-  readonly person: { readonly id: string; readonly roles: readonly string[]; readonly schedule?: string };
+  readonly person: Pick<Person, 'id' | 'roles' | 'schedule' | 'isRequester'>;
   /** The action of a command, such as `ct.create`, or a built-in one: `guest.see`, `approve`, `deny`, `withdraw` … */
   readonly action: string;
   readonly resource: PolicyResource;

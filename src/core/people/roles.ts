@@ -1,5 +1,14 @@
-/** The roles of the config by name. `includes` lists the roles that a holder also has. */
-export type RoleConfig = Readonly<Record<string, { readonly includes?: readonly string[] }>>;
+/** The roles of the config by name. */
+export type RoleConfig = Readonly<Record<string, RoleEntry>>;
+
+interface RoleEntry {
+  /** The roles that a holder also has. */
+  readonly includes?: readonly string[];
+  readonly slackGroups?: readonly string[];
+  readonly discordRoles?: readonly string[];
+  /** No setting: it is noted when the site's policies are read, and only where it decides {@link hasOwnRequester}. */
+  readonly isNamedByPolicy?: true;
+}
 
 /** Each built-in role includes these others. An operator is no requester, so rules for requesters do not bind them. */
 export const BUILT_IN_ROLES: ReadonlyMap<string, readonly string[]> = new Map([
@@ -10,10 +19,14 @@ export const BUILT_IN_ROLES: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 /**
- * Sites could use this name before the role was built in, so any entry for it is the site's own role, even one that only
- * names groups. A group gives the built-in role through another that includes it, which no older config can contain.
+ * Sites could use this name before the role was built in, and their role must gain nothing. An entry that only names
+ * groups has no meaning of its own unless a policy gives it one, so it gives the built-in role to these groups.
  */
-export const hasOwnRequester = (roles: RoleConfig): boolean => Object.hasOwn(roles, 'requester');
+export function hasOwnRequester({ requester }: RoleConfig): boolean {
+  if (!requester) return false;
+  const { includes = [], slackGroups = [], discordRoles = [], isNamedByPolicy = false } = requester;
+  return isNamedByPolicy || includes.length > 0 || slackGroups.length + discordRoles.length === 0;
+}
 
 /** Whether somebody asks for changes by virtue of the built-in role `requester`. `held` has their included roles too. */
 export const isRequester = (held: readonly string[], roles: RoleConfig): boolean =>
@@ -24,7 +37,7 @@ export function roleTable({ roles }: { readonly roles: RoleConfig }) {
   const table: Record<string, { readonly includes: readonly string[] }> = {};
   for (const [name, includes] of BUILT_IN_ROLES) table[name] = { includes };
   for (const [name, { includes = [] }] of Object.entries(roles)) {
-    const builtIn = name === 'requester' ? [] : (BUILT_IN_ROLES.get(name) ?? []);
+    const builtIn = name === 'requester' && hasOwnRequester(roles) ? [] : (BUILT_IN_ROLES.get(name) ?? []);
     table[name] = { includes: [...new Set([...builtIn, ...includes])] };
   }
   return table;

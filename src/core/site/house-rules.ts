@@ -75,6 +75,8 @@ export const RULES_WITHOUT_VALUE = ['onboot', 'protection', 'replication', 'back
 export interface SshRules {
   /** The default time limit of a grant, in seconds. */
   readonly lease: number;
+  /** The site has chosen `lease`, so it also holds for new containers. */
+  readonly isLeaseWritten?: true;
   /** The longest time limit that anybody may ask for, in seconds. It is infinite where access may have no end. */
   readonly longest: number;
   /** Whether sudo may be asked for at all. Policies decide who gets it. */

@@ -9,6 +9,7 @@ export const { menu } = makeRegistry(commands, ['a'], sharedOptions);
 
 export interface Part {
   readonly name: string;
+  readonly description?: string;
   readonly type?: number;
   readonly options?: readonly Part[];
 }

@@ -101,14 +101,13 @@ test('the weight of a command is counted as Discord counts it', () => {
 });
 
 test.each([
-  [['a'], ['ct create github', 'ct create for', 'ct create until', 'ct create mount']],
-  [
-    ['a', 'b'],
-    ['ct create github', 'ct create for', 'ct create until', 'ct create gateway6', 'ct create mount'],
-  ],
+  [['a'], true, ['until', 'gateway6', 'mount']],
+  [['a', 'b'], true, ['until', 'address6', 'gateway6', 'mount']],
+  [['a'], false, ['until', 'address6', 'gateway6', 'mount']],
+  [['a', 'b'], false, ['until', 'protection', 'address6', 'gateway6', 'mount']],
 ])(
-  'with the clusters %j, Discord has room for every option but the last settings of guests and %j',
-  (clusters, expected) => {
+  'with the clusters %j and shortMenu: %s, Discord has room for every option but the last settings of guests and %j of ct create',
+  (clusters, shortMenu, expected) => {
     const entries = makeRegistry(commands, clusters, sharedOptions).menu;
     const surplus = entries.flatMap(({ name, options }) =>
       options
@@ -121,13 +120,13 @@ test.each([
       'into another option; or leave one more out in adapters/discord/commands.ts, and say so here and in docs/reference/commands.md';
     expect(surplus.length, `${surplus.join(', ')}: ${advice}`).toBeLessThanOrEqual(expected.length);
     const missing = entries.flatMap((one) => {
-      const registered = JSON.stringify(discordCommands([one]));
+      const registered = JSON.stringify(discordCommands([one], { shortMenu }));
       const left = one.options.filter(
         ({ name, mayLackField }) => !mayLackField && !registered.includes(`"name":"${name}","description"`),
       );
       return left.map(({ name }) => `${one.name} ${name}`);
     });
-    expect(missing).toEqual(expected);
+    expect(missing).toEqual(expected.map((name) => `ct create ${name}`));
   },
 );
 
@@ -144,7 +143,7 @@ test.each(['set', 'vm create'])('%s takes every setting, and keeps the fields of
 
 test('an option without a field is named at the first one, and can be typed into any', () => {
   const create = makeRegistry(commands, ['a', 'b'], sharedOptions).menu.find(({ name }) => name === 'ct create')!;
-  expect(JSON.stringify(discordCommands([create]))).toContain('gateway6:… and more may follow');
+  expect(JSON.stringify(discordCommands([create]))).toContain('protection:… and more may follow');
   const reason = 'it needs a mount: photos';
   expect(splitOffOptions(create, { reason, hostname: 'web mount:photos', node: 'ovh1 gateway6:fe80::1' })).toEqual({
     reason,
@@ -153,6 +152,27 @@ test('an option without a field is named at the first one, and can be typed into
     node: 'ovh1',
     gateway6: 'fe80::1',
   });
+});
+
+test.each(['github', 'for', 'until', 'mount', 'gateway6', 'address6', 'protection', 'expires'])(
+  '%s: may follow the name of a new container',
+  (name) => {
+    const create = makeRegistry(commands, ['a', 'b'], sharedOptions).menu.find(({ name }) => name === 'ct create')!;
+    expect(splitOffOptions(create, { hostname: `web ${name}:x` })).toEqual({ hostname: 'web', [name]: 'x' });
+  },
+);
+
+test('a former name stays text where the option is given by its own', () => {
+  const notes = entry('snapshot create', [option('notes', { formerly: 'description' })]);
+  expect(splitOffOptions(notes, { notes: 'see description:2' })).toEqual({ notes: 'see description:2' });
+});
+
+test('only the long menu has fields for former names', () => {
+  const whole = makeRegistry(commands, ['a'], sharedOptions).menu;
+  const count = (shortMenu: boolean) =>
+    JSON.stringify(discordCommands(whole, { shortMenu })).split('"Same as ').length - 1;
+  expect(count(true)).toBe(0);
+  expect(count(false)).toBeGreaterThanOrEqual(8);
 });
 
 test('everything the bot can do fits into what Discord can hold', () => {

@@ -6,6 +6,13 @@ const clusterWith = (more: object) =>
   configSchema.parse({ clusters: { off: { urls: ['https://a:8006'], token: 't', ...more } } }).clusters['off']!;
 const read = (alerts: unknown) => clusterWith({ alerts }).alerts;
 
+test.each([
+  [{}, undefined],
+  [{ lease: '8h' }, true],
+])('with ssh: %j, whether the site has chosen its lease is %s', (ssh, isWritten) =>
+  expect(clusterWith({ house: { ssh } }).house.ssh.isLeaseWritten).toBe(isWritten),
+);
+
 test('by default, a request gets a reminder after 10 minutes and is posted again after 30', () => {
   expect(clusterWith({}).approvals).toMatchObject({ remind: 600, escalate: 1800 });
 });

@@ -23,6 +23,11 @@ const oldGrant = (more: Partial<Grant>) =>
     ),
   );
 const forEver = sshRules({ longest: Number.POSITIVE_INFINITY, jump: undefined });
+const lasts = (hours: number) => ({ access: having({ leaseSeconds: hours * 3600 }) });
+const [WRITTEN, REQUESTER] = [
+  sshRules({ isLeaseWritten: true }),
+  around({ asker: { id: 'alice', name: 'Alice', roles: ['requester'], accounts: {}, isRequester: true } }),
+];
 const KEY = keyOf('alice');
 
 // biome-ignore format: this is a table
@@ -30,6 +35,11 @@ test.each<Row>([
   ['a person counts once', { person: 'alice,twin' }, { steps: `create, start, ${ACCESS}` }, around({ findPerson: async () => ({ id: 'alice', name: 'Alice', github: 'alice' }) })],
   ['two people cannot share an account', { person: 'alice,twin' }, refused('conflict', 'alice and twin', 'person add person:… github:… name:…')],
   ['the config may forbid sudo', { ...ALICE, sudo: 'yes' }, refused('forbidden', 'house.ssh.sudo'), sshRules({ sudo: false })],
+  ['it lasts 30 days, also with sudo', { ...ALICE, sudo: 'yes' }, lasts(720)],
+  ['or as long as the site allows', ALICE, lasts(168), sshRules({ longest: 7 * 86_400 })],
+  ['or as long as was typed', { ...ALICE, for: '2h' }, lasts(2)],
+  ['a written lease holds, even one of the default length', ALICE, lasts(8), WRITTEN],
+  ['but not for a requester', ALICE, lasts(720), WRITTEN, REQUESTER],
   ['terms need a person', { sudo: 'no', for: '2h' }, refused('bad-input', /^sudo: and for:/)],
   ['the bot must reach the jump host', ALICE, refused('unavailable', 'jump host ovh1'), around({ nodes: fakeNodes([]) })],
   ['with DHCP the jump host comes later', { ...ALICE, address: 'dhcp' }, { steps: 'create, start, prepare, account, keys, book', risks: [text('jump-later')] }],
@@ -49,7 +59,7 @@ test('access to a new container: it has no sudo and the usual time', () =>
       access: {
         people: [{ id: 'alice', login: 'alice', githubId: 7, user: 'alice', keys: [text(KEY.fingerprint)] }],
         sudo: false,
-        leaseSeconds: 8 * 3600,
+        leaseSeconds: 30 * 86_400,
         jump: defaults.ssh.jump,
       },
       installs: ['accounts', 'sshd'],

@@ -22,7 +22,9 @@ describe('the short menu', () => {
   );
 
   test('has every command with all of its options, under the name that cards print there', () => {
-    const names = (options: readonly Part[] = []) => options.map(({ name }) => name);
+    const isFormerName = ({ description }: Part) => description?.startsWith('Same as ');
+    const names = (options: readonly Part[] = []) =>
+      options.filter((one) => !isFormerName(one)).map(({ name }) => name);
     for (const [name, options] of full) {
       expect(short.has(spell(name)), name).toBe(true);
       expect(names(short.get(spell(name))), name).toEqual(expect.arrayContaining(names(options)));
