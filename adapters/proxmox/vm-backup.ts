@@ -39,6 +39,7 @@ export async function openVmBackup(access: BackupAccess): Promise<OpenVmBackup> 
   return {
     fileSystems: await listFileSystems(access),
     find: (path) => findEntry(access, path),
+    list: async (path) => backupFilesFrom(await listWhenReady(access, path)),
     owner: (path) => readFirstHeader(client.stream(apiReads.backupFolder(node, storage, volid, encode(path)))),
     async read(path, size) {
       const bytes = await client.download(apiReads.backupFile(node, storage, volid, encode(path)), size + 1);

@@ -1,4 +1,5 @@
 import { brokenDownloadError } from '../../../src/core/backups/archive-source.ts';
+import type { BackupFile } from '../../../src/core/backups/backups.ts';
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { Backup, Guest } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
@@ -114,9 +115,10 @@ export async function findVersionInBackup(
 ): Promise<SourcedVersion | undefined> {
   const { reader } = context;
   const parent = splitPath(path);
-  if (!parent || 'pathBase64' in parent.folder) return undefined;
   const { storage, volid } = backup;
   const node = await nodeForBackupQueries(guest, context);
+  if (!parent) return { ...unopenedBackup(backup, node), type: 'directory' };
+  if ('pathBase64' in parent.folder) return undefined;
   const found = await reader.backupFiles(node, storage, volid, parent.folder.path).catch(emptyIfNotFound);
   const entry = found.find(({ name }) => Buffer.from(name).equals(parent.name));
   if (!entry) return undefined;
@@ -138,6 +140,14 @@ export function unopenedBackup(backup: Backup, node: string): SourcedVersion {
     backup,
     type: 'unopened',
   };
+}
+
+export function listBackupFolder(
+  { node, storage = '', from }: SourcedVersion,
+  folder: FilePath,
+  { reader }: Reader,
+): Promise<readonly BackupFile[]> {
+  return reader.backupFiles(node, storage, from, pathToBytes(folder).toString());
 }
 
 /** A folder that is not in the backup holds no files. */

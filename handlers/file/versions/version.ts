@@ -362,11 +362,14 @@ const MAX_UNOPENED_ROWS = 4;
 /** Labels folders and what is not opened as `backup 1` or `snapshot 1`, so that a button can name it. */
 function withSourceLabels(rows: readonly Row[]): readonly Row[] {
   const counts = new Map<string, number>();
+  const hasLasting =
+    rows.some(([{ source }]) => source === 'live') &&
+    rows.some(([{ source, kind }]) => source !== 'live' && kind !== 'replication');
   return rows.flatMap(([version, label]): Row[] => {
     if (version.source === 'live') return [[version, 'current']];
-    // Replication deletes its snapshots within minutes.
-    const isOldFolder = version.type === 'directory' && version.kind !== 'replication';
-    if (!isOldFolder && !isUnopened(version)) return [[version, label]];
+    // Replication deletes its snapshots within minutes. Only a deleted folder, or one without other versions, needs them.
+    if (version.type === 'directory' && version.kind === 'replication') return hasLasting ? [] : [[version, label]];
+    if (version.type !== 'directory' && !isUnopened(version)) return [[version, label]];
     const number = (counts.get(version.source) ?? 0) + 1;
     counts.set(version.source, number);
     return isUnopened(version) && number > MAX_UNOPENED_ROWS ? [] : [[version, `${version.source} ${number}`]];

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import type { BackupFile } from '../../../src/core/backups/backups.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { visibleLine } from '../../../src/core/text/untrusted.ts';
 import { decodeIfText } from '../versions/backups.ts';
@@ -21,6 +22,12 @@ export async function readVmBackupFile(file: VmBackupFile, limit: number | undef
   await assertNoLinkAbove(file);
   const text = decodeIfText(await opened.read(fileSystem.path + path, size), true);
   return text === undefined ? { ...facts, binary: true } : { ...facts, text, whole: true };
+}
+
+/** Proxmox would follow a link at the end of the path too, so the check begins below the folder. */
+export async function listVmBackupFolder(folder: VmBackupFile): Promise<readonly BackupFile[]> {
+  await assertNoLinkAbove({ ...folder, path: posix.join(folder.path, 'name') });
+  return folder.opened.list(folder.fileSystem.path + folder.path);
 }
 
 /** The file system may have been mounted elsewhere than the asker says. A secret under any of these paths stays hidden. */

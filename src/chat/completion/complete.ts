@@ -28,7 +28,7 @@ import {
 } from './across-clusters.ts';
 import { suggestBackups } from './backups.ts';
 import { completeLastTerm, groupChoices } from './guest-list.ts';
-import { PathCompleter, type ReadableContainer } from './paths.ts';
+import { FileListings } from './paths.ts';
 import { narrowSuggestions } from './workable-values.ts';
 
 /** Keystrokes come fast, so those within this time share one reader and the answers that it has got. */
@@ -52,7 +52,7 @@ interface SharedReader {
 /** Returns the function that suggests values for an option while it is typed. It suggests only what the person may see. */
 export function makeCompleter(parts: ChatParts, contexts: HandlerContexts): Completer {
   const readers = new Map<string, SharedReader>();
-  const files = new PathCompleter(parts.clock);
+  const files = new FileListings(parts.clock);
 
   const sharedReaderOf = (cluster: string): SharedReader | undefined => {
     const now = parts.clock.now();
@@ -132,14 +132,15 @@ export function makeCompleter(parts: ChatParts, contexts: HandlerContexts): Comp
       if (takesNodeToo) kept.push(...nodeChoicesAcross(contents, 'node '));
       return bestMatches(withoutTwins(kept), query);
     }
+    const lookup = { parts, contexts, command, query, person, files };
     const suggestIn = async (reader: VisibleCluster) =>
-      suggest(await choicesFromCluster[source]({ parts, query, person, reader, files }), reader);
+      suggest(await choicesFromCluster[source]({ ...lookup, reader }), reader);
     const [reader] = views;
     if (!reader) return [];
     if (views.length > 1) return bestMatches(await suggestInEach(views, suggestIn, parts), query);
     const matches = await suggestIn(reader);
     if (!takesNodeToo) return matches;
-    const nodes = (await choicesFromCluster.node({ parts, query, person, reader, files })).map(({ label, value }) => ({
+    const nodes = (await choicesFromCluster.node({ ...lookup, reader })).map(({ label, value }) => ({
       label: `node ${label}`,
       value,
     }));
@@ -165,14 +166,11 @@ interface Lookup {
   readonly parts: ChatParts;
   readonly query: CompletionQuery;
   readonly person: Person;
-}
-
-interface BotLookup extends Lookup {
   readonly contexts: HandlerContexts;
   readonly command: Command;
 }
 
-const choicesFromBot: Readonly<Record<BotSource, (lookup: BotLookup) => Promise<readonly CompletionChoice[]>>> = {
+const choicesFromBot: Readonly<Record<BotSource, (lookup: Lookup) => Promise<readonly CompletionChoice[]>>> = {
   async cluster({ command, contexts, person, query }) {
     const visible = contexts.visibleClusters(person, query.place);
     const takesAll =
@@ -212,7 +210,7 @@ const choicesFromBot: Readonly<Record<BotSource, (lookup: BotLookup) => Promise<
 
 interface ClusterLookup extends Lookup {
   readonly reader: VisibleCluster;
-  readonly files: PathCompleter;
+  readonly files: FileListings;
 }
 
 const choicesFromCluster: Readonly<
@@ -249,19 +247,9 @@ const choicesFromCluster: Readonly<
     return [...new Set(units)].map(plainChoice);
   },
   // The names in a folder count as its contents for the policies.
-  path: async (lookup) => {
-    const container = await readableContainer(lookup, READ_CONTENTS);
-    if (!container) return [];
-    return lookup.files.names(container, lookup.query.typed);
-  },
-  version: async (lookup) => {
-    const { files, parts, person, query, reader } = lookup;
-    // Its versions prove that a file exists, which a viewer must not learn of one in a closed folder.
-    const container = await readableContainer(lookup, READ_CONTENTS, ['file.restore', 'routine']);
-    if (!container) return [];
-    const { zone } = parts.planning.scene(person, query.place, reader.name);
-    return files.versions(container, query, zone);
-  },
+  path: (lookup) => suggestInGuest(lookup, READ_CONTENTS),
+  // Its versions prove that a file exists, which a viewer must not learn of one in a closed folder.
+  version: (lookup) => suggestInGuest(lookup, READ_CONTENTS, ['file.restore', 'routine']),
   async storage({ query, reader }) {
     const node = await chosenNode(query, reader);
     if (node === undefined) return [];
@@ -298,27 +286,31 @@ const guestChoice = ({ name, node, status, vmid }: Guest): CompletionChoice => (
 const chosenNode = async ({ options }: CompletionQuery, reader: VisibleCluster): Promise<string | undefined> =>
   options['node'] ?? (await reader.nodes()).find(({ online }) => online)?.name;
 
-/** The container that was typed, if its node has the node account and the policies allow the person this action. */
 type ActionWithRisk = readonly [action: string, risk: RiskLevel];
 const READ_CONTENTS: ActionWithRisk = ['file.contents', 'read'];
 
-/** Finds the typed container, if the policies do not deny the person all of these actions there. */
-async function readableContainer(
-  { parts, person, query, reader }: ClusterLookup,
+/** Asks the option about the typed guest, if the policies do not deny the person all of these actions there. */
+async function suggestInGuest(
+  { command, contexts, files, parts: { judge, planning }, person, query, reader }: ClusterLookup,
   ...actions: readonly ActionWithRisk[]
-): Promise<ReadableContainer | undefined> {
+): Promise<readonly CompletionChoice[]> {
   const typedGuest = query.options['vmid'];
-  if (typedGuest === undefined) return undefined;
-  const { judge, planning } = parts;
-  const guest = await reader.findGuest(typedGuest, 'lxc');
-  const nodes = planning.nodes(reader.name);
+  const suggest = command.options[query.option]?.suggestInGuest;
+  if (typedGuest === undefined || !suggest) return [];
+  const guest = await reader.findGuest(typedGuest);
   const scene = planning.scene(person, query.place, reader.name);
   const resource = guestResource(reader.name, guest);
   const isAllowed = actions.some(
     ([action, risk]) => judge.decide(policyQuestion(scene, action, risk, resource)).answer !== 'denied',
   );
-  if (!nodes.has(guest.node) || !isAllowed) return undefined;
-  return { cluster: reader.name, nodes, guest };
+  if (!isAllowed) return [];
+  const place = `${reader.name}/${guest.node}/${guest.vmid}/${guest.name}`;
+  return suggest(guest, {
+    ...contexts.readContext(command, person, query.place, reader.name),
+    reader,
+    typed: { ...query.options, [query.option]: query.typed },
+    remembered: (key, keptMs, read) => files.remembered(`${place} ${key}`, keptMs, read),
+  });
 }
 
 function plainChoice(value: string): CompletionChoice {

@@ -30,6 +30,8 @@ export interface OpenVmBackup {
   readonly fileSystems: readonly BackupFileSystem[];
   /** Follows links, as Proxmox does. `unreadable` means that Proxmox cannot mount that file system. */
   find(path: string): Promise<BackupFile | 'absent' | 'unreadable'>;
+  /** Lists a folder. It follows links too. */
+  list(path: string): Promise<readonly BackupFile[]>;
   /** Does not follow a link at the end of the path. */
   owner(path: string): Promise<BackupFileOwner>;
   /** Throws unless all `size` bytes arrive. */

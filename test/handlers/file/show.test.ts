@@ -105,6 +105,26 @@ describe('file show', () => {
     expect(link.facts).toContainEqual({ label: 'Link to', value: '/srv/x' });
   });
 
+  test('lists a folder in a backup, but only for those who may read files', async () => {
+    const folder = { path: '/etc/nginx', from: VOLID };
+    const world = withBackups();
+    world.backupFiles[VOLID] = {
+      '/etc/nginx': { type: 'directory' },
+      '/etc/nginx/twin': { size: null },
+      [CONF]: { size: 12 },
+    };
+    expect((await show(folder, {}, world)).code).toEqual(['nginx.conf  12 B\ntwin']);
+    const hidden = await show(folder, { may: () => false }, world);
+    expect(text(hidden)).toContain('You may not see the names');
+    expect(JSON.stringify(hidden)).not.toContain('nginx.conf');
+  });
+
+  test('says so if a folder cannot be listed, and where else to look', async () => {
+    const shown = async () => ({ ...now, path: CONF, links: 1, type: 'directory' });
+    const card = await show({}, { nodes: { ...filesOn(files), show: shown, stat: shown } });
+    expect(text(card)).toMatch(/cannot be listed\.\nNext: open it in a snapshot or another backup: .*file versions/);
+  });
+
   test.each([
     ['pbs:2026-01-01T01:00:01Z', 'no such backup'],
     ['pbs:backup/ct/999/2026-11-14T01:00:01Z', 'no such backup'],

@@ -126,7 +126,7 @@ describe('file versions', () => {
     expect(card.table?.rows.map(([version, , size]) => [version, size])).toEqual([
       ['before-upgrade', 'not checked'],
       ['autodaily261114020001', 'not checked'],
-      ['older 1?', '12 B'],
+      ['older 1', '12 B'],
     ]);
     expect(text(card)).toContain('ovh1: the bot has no node account there, so it cannot look into snapshots');
     expect(text(card)).toContain('ovh3 (replica): the bot has no node account');

@@ -41,6 +41,7 @@ export function withBackup(scenario: VmScenario): Scenario {
       if (held === ENCRYPTED) return 'unreadable';
       return held === inDisk(path) ? { name: 'conf', type: 'file', size: 5, mtime: 7, ...entry } : 'absent';
     },
+    list: async () => [{ name: 'saved.conf', type: 'file', size: 5 }],
     owner: async (path) => ({ uid: 33, gid: 34, mode, target: inDisk(path) === link ? '/target' : undefined }),
     read: async (path) => Buffer.from(inDisk(path) === PATH ? text : ''),
   };

@@ -127,6 +127,8 @@ test('a key that only its folder guards is neither shown nor restored through a 
   symlinkSync('../etc/ssl/private', then('/srv/uploads'));
   await answers(`file show 200 /srv/uploads/site ${from}`, 'not shown', '/srv/uploads is a symbolic link');
   await answers(`file restore 200 /srv/uploads/site ${from}`, 'not restored', '/srv/uploads is a symbolic link');
+  await answers(`file show 200 /srv/uploads ${from}`, 'cannot be listed', '/srv/uploads is a symbolic link');
+  await answers(`file show 200 /etc/ssl ${from}`, '/etc/ssl in VM 200', 'private/');
 });
 
 test('a key file that only sshd names is approved as a grant is', async () => {
