@@ -25,6 +25,8 @@ export interface HistorySources {
   readonly tasks: readonly ProxmoxTask[];
   /** These reach from the start of the earliest span to the present. */
   readonly laterTasks: readonly ProxmoxTask[];
+  /** After these of `laterTasks`, the guest came back from its own backup. */
+  readonly undoneDestroys?: readonly ProxmoxTask[] | undefined;
   readonly starterOf: (task: ProxmoxTask) => TaskStarter;
   readonly requests: readonly RequestRecord[];
   readonly nameOf: (person: string) => string;
@@ -46,10 +48,14 @@ export interface HistoryEvent {
 
 /** The newest comes first. `since` is later than that of the filter if an earlier guest had the number until then. */
 export function mergeHistory(sources: HistorySources, filter: TaskFilter) {
-  const { guest, pasts } = sources;
-  const destroys = Map.groupBy(sources.laterTasks.filter(hasDestroyedGuest), vmidOfTask);
+  const { guest, pasts, undoneDestroys = [] } = sources;
+  const ends = sources.laterTasks.filter((task) => hasDestroyedGuest(task) && !undoneDestroys.includes(task));
+  const destroys = Map.groupBy(ends, vmidOfTask);
   const destroyedAt = (vmid: number) => Math.max(0, ...(destroys.get(vmid) ?? []).map(({ start }) => toMs(start + 1)));
-  const beginsAt = guest ? Math.max(destroyedAt(guest.vmid), pasts[0]?.record?.earlierGuestAt ?? 0) : 0;
+  const earlierGuestAt = pasts[0]?.record?.earlierGuestAt ?? 0;
+  // The record takes a guest that was missing for another one, if it has no network card to know it by.
+  const wasOnlyMissing = undoneDestroys.some(({ start }) => toMs(start + 1) >= earlierGuestAt);
+  const beginsAt = guest ? Math.max(destroyedAt(guest.vmid), wasOnlyMissing ? 0 : earlierGuestAt) : 0;
   const since = Math.max(toMs(filter.since), beginsAt);
   const until = filter.until === undefined ? Infinity : toMs(filter.until + 1);
 
@@ -61,7 +67,9 @@ export function mergeHistory(sources: HistorySources, filter: TaskFilter) {
   const events: HistoryEvent[] = [
     ...pasts.flatMap((past) => {
       const writes = (finished.get(past.guest.vmid) ?? []).map((request) => writesOfRequest(request, past));
-      return eventsOfSettings(past, writes, destroyedAt(past.guest.vmid), guest === undefined);
+      const settings = eventsOfSettings(past, writes, destroyedAt(past.guest.vmid), guest === undefined);
+      // What differs across a restore is the work of that restore.
+      return settings.filter(({ at, after = at }) => !undoneDestroys.some((task) => isWithin(task, after, at)));
     }),
     ...sources.alerts.map(({ at, title }) => ({ at, what: `Alert: ${title}`, who: '' })),
     ...sources.tasks.filter((task) => !isOfRequest(task)).map((task) => eventOfTask(task, sources)),
@@ -70,6 +78,9 @@ export function mergeHistory(sources: HistorySources, filter: TaskFilter) {
   const within = events.filter(({ at, after = at }) => at >= since && after < until);
   return { since, events: within.sort((a, b) => b.at - a.at) };
 }
+
+const isWithin = ({ start }: ProxmoxTask, from: number, to: number): boolean =>
+  toMs(start + 1) > from && toMs(start) <= to;
 
 function requestsByGuest(requests: readonly RequestRecord[]): ReadonlyMap<number, readonly RequestRecord[]> {
   const pairs = requests.flatMap((request) => (request.plan.guests ?? []).map(({ vmid }) => ({ vmid, request })));

@@ -17,6 +17,7 @@ import {
   type SettingsRecord,
   settingsHistorySchema,
 } from './record.ts';
+import { findUndoneDestroys } from './restored.ts';
 
 /** Reads the four sources of a history. Each needs the right of the command that shows it by itself. */
 
@@ -69,10 +70,13 @@ export async function readHistorySources(
     plan.guests?.some((one) => one.node === node || guests.some((guest) => guest.vmid === one.vmid));
   const names = new Map((await context.people()).map(({ id, name }) => [id, name]));
   const records = shown.flatMap((guest) => memory?.guests[guest.vmid] ?? []);
+  const asked = vmid === undefined ? undefined : guests[0];
+  const laterTasks = (wider ?? found).tasks;
   return {
-    guest: vmid === undefined ? undefined : guests[0],
+    guest: asked,
     tasks,
-    laterTasks: (wider ?? found).tasks,
+    laterTasks,
+    undoneDestroys: asked && (await findUndoneDestroys(asked, laterTasks, pasts[0]?.record, context)),
     starterOf: await findTaskStarters(tasks, context),
     requests: requests.all.filter((request) => (vmid === undefined ? isOnNode(request) : isAbout(request))),
     nameOf: (id) => names.get(id) ?? id.replace(/^automation:/, 'schedule '),

@@ -1,6 +1,8 @@
+import type { CardText } from '../../../src/core/chat/card.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import { type ProxmoxTask, vmidsOfTask } from '../../../src/core/cluster/tasks.ts';
 import { taskSucceeded, taskWasKilled } from '../../../src/core/pve/upid.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 
 /** Containers (`vzstart`), VMs (`qmstart`) and HA (`hastart`) have the same verbs. */
 const GUEST_DEEDS = new Map(
@@ -81,3 +83,7 @@ export function outcomeOfTask({ exit }: ProxmoxTask): TaskOutcome {
 }
 
 export const taskWentWrong = ({ exit }: ProxmoxTask): boolean => exit !== undefined && !taskSucceeded(exit);
+
+/** Whatever lists the tasks of one guest lacks its nightly backups. */
+export const describeBackupsOfSeveral = (root: string): CardText =>
+  cardText`A backup of several guests is filed under none of them: ${asCode(`${root}task list type:backup`)}`;

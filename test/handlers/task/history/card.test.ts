@@ -3,6 +3,7 @@ import { historyCard } from '../../../../handlers/task/history/card.ts';
 import { recordWithReading } from '../../../../handlers/task/history/record.ts';
 import type { HistoryFilter } from '../../../../handlers/task/history/sources.ts';
 import type { ReadContext } from '../../../../src/core/commands/command.ts';
+import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { noAlerts, noRecords } from '../../../support/commands/call-command.ts';
 import { expectOutcome, type Row } from '../../../support/commands/command-cases.ts';
 import { NOW } from '../../../support/commands/fake-cluster-reader.ts';
@@ -37,7 +38,7 @@ async function ask(filter: Partial<HistoryFilter>, page: number, scenario: Retur
   const card = await historyCard({ since: ago(7 * DAY), ...filter }, page, context as unknown as ReadContext);
   return {
     ...card,
-    text: card.lines?.join('\n'),
+    text: card.lines?.map(cardTextAsString).join('\n'),
     labels: card.offers?.map(({ label }) => label),
     rows: card.table?.rows,
   };
@@ -54,13 +55,13 @@ const unrecorded = recorded({});
 
 // biome-ignore format: this is a table
 test.each<Row>([
-  ['is private, and says since when it knows the settings', { private: true, tone: 'plain', title: /^History of CT 103 robotoff since [^(,]*$/, text: /^Settings are known since Sun 12:02\.[^\n]*$/ }],
+  ['is private, and says since when it knows the settings', { private: true, tone: 'plain', title: /^History of CT 103 robotoff since [^(,]*$/, text: /^Settings are known since Sun 12:02\.[^\n]*\nA backup of several guests is filed under none of them[^\n]*$/ }],
   ['gives a changed setting the span in which it happened', { rows: [['Sun 12:02–13:02', /cores/i, 'unknown']] }],
   ['names both days of a span over midnight', { rows: [['Sat 14:02–Sun 13:02', /./, /./]] }, recorded({ 103: changed(ago(DAY), ago(HOUR)) })],
   ['gives one time for a span within a minute', { rows: [['Sun 13:02', /./, /./]] }, recorded({ 103: changed(ago(HOUR + 1), ago(HOUR)) })],
   ['says that nothing is found or recorded', { table: undefined, text: /^Nothing was found\.\nNo settings are recorded yet/ }, unrecorded],
   ['says what is unknown while its node is off', { tone: 'warning', title: /INCOMPLETE/, text: /changes since Sun 13:02 are UNKNOWN/ }, off('ovh1')],
-  ['says so if the asker may not see its settings', { text: /You may not see its settings\.$/ }, asker({ may: () => false })],
+  ['says so if the asker may not see its settings', { text: /You may not see its settings\.$/m }, asker({ may: () => false })],
   ['says so if it no longer exists', { text: /No guest with this number/ }, world({ guests: [] })],
   ['marks what went wrong', { table: { problems: [1] } }, world({ tasks: [task('vzstart', ago(60)), task('vzstart', ago(90), 'it failed')] })],
   ['ends where another guest had its number', { text: /that of an earlier guest/, labels: [] }, world({ tasks: [task('vzdestroy', ago(DAY))] })],
