@@ -140,6 +140,7 @@ describe('destroying a replicated container', () => {
 test.each<RefusalRow>([
   ['ct destroy', 'destroying with a wrong number', { vmid: '110', confirm: '103' }, asIs, 'bad-input', /confirm:103 is not its number/],
   ['ct destroy', 'destroying what runs', { vmid: '103', confirm: '103' }, asIs, 'conflict', /The guest is running/],
+  ['ct destroy', 'destroying what runs and is protected', { vmid: '103', confirm: '103' }, ofGuest(0, { protection: true }), 'conflict', /The guest is running and protected/],
   ['ct destroy', 'destroying what is protected', { vmid: '110', confirm: '110' }, ofGuest(1, { protection: true }), 'conflict', /The guest is protected/],
   ['ct destroy', 'destroying what a cut-off create left', { vmid: '110', confirm: '110' }, ofGuest(1, { lock: 'create' }), 'conflict', /locked \(create\)/],
 ])('%s refuses %s, says why and what next', expectRefusedWithAdvice);

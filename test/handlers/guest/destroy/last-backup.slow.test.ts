@@ -38,7 +38,7 @@ test('a destroy waits until its last backup is verified and protected, also over
   expect(world.guest(115)).toBeUndefined();
 });
 
-test('the line on the result brings the guest back, with its pool', async () => {
+test('the button on the result brings the guest back, with its pool', async () => {
   const world = await destroyingWhileVerified();
   const { node, config } = world.guest(115)!;
   passes(world, 11 * MINUTE);
@@ -47,7 +47,7 @@ test('the line on the result brings the guest back, with its pool', async () => 
   await world.becomes('done', 'ct destroy');
   const line = `ct restore vmid:115 from:${lastBackup(world).volid} overwrite:yes`;
   await world.alice.reads('To bring it back', line);
-  await world.alice.says(line);
+  await world.alice.clicks('Restore its last backup');
   await world.alice.reads(`restore CT 115 ${config['hostname']} on ${node}, with its old number`, 'joins its pool');
 });
 
