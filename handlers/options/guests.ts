@@ -1,5 +1,6 @@
 import { MINUTE } from '../../src/core/basics/time-units.ts';
 import { isGuestSelection, readGuestGroup, termsOfSelection } from '../../src/core/commands/guest-selection.ts';
+import { unlessFailed } from '../../src/core/failure.ts';
 import { type BackupRetention, readTypedRetention } from '../../src/core/pve/retention.ts';
 import { setTimeOption } from './at-option.ts';
 import {
@@ -103,6 +104,9 @@ export const targetOption = defineOption({
   example: 'target:ovh3',
   alsoNamed: 'node',
   completes: 'node',
+  async isSuggested(node, { reader, typed: { vmid } }) {
+    return vmid === undefined || (await unlessFailed(() => reader.findGuest(vmid)))?.node !== node;
+  },
   read: labelReader('the name of a node'),
 });
 

@@ -35,9 +35,8 @@ export function statusLine(
     .map((vote) => `${scene.nameOf(vote.person)} ${VOTED[vote.kind]}`);
   const approvals = needs.filter((need) => need.kind === 'approvals');
   const tasks = describeRequesterTasks(request, needs);
-  // The footer of a card names the requester, and so does the title of a reminder.
   const waitsOnlyForRequester = approvals.length === 0 && votes.length === 0;
-  if (tasks && waitsOnlyForRequester) return cardText`The requester must ${tasks} before ${until}.`;
+  if (tasks && waitsOnlyForRequester) return cardText`${requester} must ${tasks} before ${until}.`;
 
   // The title of a card that calls people says who asks.
   const sentences: CardText[] = scene.calls ? [] : [`Requested by ${requester}.`];

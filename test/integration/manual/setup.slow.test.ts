@@ -103,7 +103,7 @@ describe.each(['8.4', DEFAULT_PVE] as const)('the rights that setup pve prints, 
     const card = await alice.reads(holds, ' needed: ');
     const word = /by typing (\d+)/.exec(card)?.[1];
     if (word) await alice.confirms(word);
-    const own = !word && card.includes('The requester must confirm');
+    const own = !word && card.includes(' must confirm');
     await (own ? alice : oscar).clicks(own ? RUN_IT : 'Approve', holds);
     await becomes('done', command);
     await settled();

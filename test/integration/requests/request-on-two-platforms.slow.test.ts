@@ -86,7 +86,7 @@ describe('a request on two platforms', () => {
 
   test('what only its requester confirms stays where it was asked', async () => {
     await world.oscar.says('ct start 115');
-    await world.oscar.reads('start CT 115', 'asked by oscar', 'The requester must confirm');
+    await world.oscar.reads('start CT 115', 'asked by oscar', 'oscar must confirm');
     await world.settled();
     expect(on('nina').sees().join('\n')).not.toContain('start CT 115');
   });

@@ -33,7 +33,7 @@ test('days later, an operator takes a grant back alone by its button, which is a
   await world.alice.says('ssh revoke vera 103');
   const forgotten = await world.becomes('waiting', 'ssh revoke');
   await world.nina.clicks('Remove access', hers);
-  await world.nina.reads('remove SSH access: vera', 'asked by nina', 'The requester must confirm');
+  await world.nina.reads('remove SSH access: vera', 'asked by nina', 'nina must confirm');
   await world.nina.confirms('103');
   const { id } = await world.becomes('done', 'ssh revoke');
   await world.settled();

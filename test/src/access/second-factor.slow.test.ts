@@ -116,7 +116,7 @@ test('the code of somebody else, or of another minute, is wrong; a phone half a 
 
 test('where nobody else approves, who asked confirms with a code', async () => {
   await world.oscar.says('ct start 115');
-  await world.oscar.reads('start CT 115', 'asked by oscar', 'The requester must confirm and use the second factor');
+  await world.oscar.reads('start CT 115', 'asked by oscar', 'oscar must confirm and use the second factor');
   world.clock.passes(2 * HALF_MINUTE);
   await world.oscar.types(RUN_IT, phones['oscar']!.code(), 'code');
   await world.becomes('done', 'ct start');

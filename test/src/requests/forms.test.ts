@@ -75,7 +75,7 @@ test('solo: one admin types the number into a form', async () => {
   const world = await openTestWorld({ config: { policy: { preset: 'solo' } } });
   const { alice } = world;
   await alice.says('ct stop 120');
-  await alice.reads('asked by alice', 'The requester must confirm by typing 120');
+  await alice.reads('asked by alice', 'alice must confirm by typing 120');
   expect(await alice.fills('Run it…', { typed: '121' })).toEqual({ 'field-typed': 'This is not 120' });
   expect(world.simulator.effects.count('stop', 120)).toBe(0);
   await alice.types('Run it…', '120');

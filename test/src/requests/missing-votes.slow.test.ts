@@ -6,7 +6,7 @@ test('team: routine work needs only the confirmation of who asked', async () => 
   const world = await openTestWorld({ config: { policy: { preset: 'team' } } });
   const { oscar, nina } = world;
   await oscar.says('ct start matomo');
-  await oscar.reads('start CT 115 matomo', 'asked by oscar', 'The requester must confirm');
+  await oscar.reads('start CT 115 matomo', 'asked by oscar', 'oscar must confirm');
   await nina.clicks('Run it');
   await nina.reads('Only the person who asked can confirm');
   expect(world.simulator.effects.count('start', 115)).toBe(0);

@@ -160,7 +160,7 @@ test('solo: a click creates a container with its SSH access', async () => {
   const world = await openTestWorld({ ssh: true, config: { policy: { preset: 'solo' } } });
   const { alice } = world;
   await alice.says('ct create fresh ovh1 person:@alice');
-  await alice.reads('fresh', 'The requester must confirm before');
+  await alice.reads('fresh', 'alice must confirm before');
   await alice.clicks('Run it');
   await world.becomes('done', 'ct create');
 });

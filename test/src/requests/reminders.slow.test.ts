@@ -132,7 +132,7 @@ describe('what is asked in a direct message with the bot', () => {
 test('a plan that only its requester has to confirm is nobody else’s business', async () => {
   world = await openTestWorld();
   await world.oscar.says('ct start 115');
-  await world.oscar.reads('start CT 115', 'asked by oscar', 'The requester must confirm');
+  await world.oscar.reads('start CT 115', 'asked by oscar', 'oscar must confirm');
   world.clock.passes(45 * MINUTES);
   await world.restart();
   await world.settled();
