@@ -5,6 +5,7 @@ import { EarlyFailures } from './support/setup/early-failures.ts';
 import { IS_FULL_RUN } from './support/setup/extent.ts';
 import { FlakyTests, pollTimeout, retry } from './support/setup/flaky-tests.ts';
 import { LongestFirst } from './support/setup/longest-first.ts';
+import { ShortReport } from './support/setup/short-report.ts';
 import { SlowestFiles } from './support/setup/slowest-files.ts';
 import { TOOLS_FOLDER } from './support/tools/install.ts';
 
@@ -110,7 +111,7 @@ export default defineConfig({
   test: {
     root,
     globalSetup: ['test/support/setup/memory-disk.ts', 'test/support/setup/compile-cache.ts'],
-    reporters: ['default', new SlowestFiles(), IS_FULL_RUN ? new EarlyFailures() : new FlakyTests()],
+    reporters: [new ShortReport(), new SlowestFiles(), IS_FULL_RUN ? new EarlyFailures() : new FlakyTests()],
     sequence: { sequencer: LongestFirst },
     coverage: {
       provider: 'custom',
