@@ -7,6 +7,7 @@ import { FlakyTests, pollTimeout, retry } from './support/setup/flaky-tests.ts';
 import { LongestFirst } from './support/setup/longest-first.ts';
 import { ShortReport } from './support/setup/short-report.ts';
 import { SlowestFiles } from './support/setup/slowest-files.ts';
+import { filesThatWait } from './support/setup/turns.ts';
 import { TOOLS_FOLDER } from './support/tools/install.ts';
 
 const MINUTE = 60_000;
@@ -23,6 +24,9 @@ const REAL_DAEMONS = 'test/system/systems/{ceph,external-ceph,vpn,kubernetes}.te
 
 /** The everyday tests run these on SQLite alone, and with fewer entries. */
 const ALSO_ON_POSTGRES = ['test/adapters/store/*.test.ts', 'test/src/core/store/audit-check.test.ts'];
+
+/** `.ci/run` names the tree at a landing, where the dearest files take turns. */
+const WAITING = filesThatWait(process.env['BASCULE_TREE']);
 
 const onLoopback = {
   root,
@@ -75,12 +79,13 @@ export const PROJECTS = [
     ...withDirectReads,
     name: 'slow',
     include: ['test/**/*.slow.test.ts', 'test/fuzz/input/**/*.test.ts', ...ALSO_ON_POSTGRES],
+    exclude: [...WAITING],
   },
   {
     ...slow,
     name: 'system',
     include: ['test/system/**/*.test.ts'],
-    exclude: ['test/system/emulated-node/**', ...(IS_FULL_RUN ? [] : [REAL_DAEMONS])],
+    exclude: ['test/system/emulated-node/**', ...(IS_FULL_RUN ? [] : [REAL_DAEMONS]), ...WAITING],
     // These start processes of their own. Those that change the machine wait for each other (system/node/real-node.ts).
     isolate: true,
     // .ci/run repeats a failed file as a whole.
