@@ -103,7 +103,7 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
 function withLastWords(card: CardWithOffers, plan: Plan<RecoverIntent>): CardWithOffers {
   const waiting = offersForWaitingGuests([plan]);
   const offers = waiting.length > 0 && { offers: [...waiting, ...(card.offers ?? [])] };
-  return withReceiveWarning({ ...card, ...offers }, [{ plan }]);
+  return withReceiveWarning({ ...card, ...offers }, plan);
 }
 
 const failedCard = (plan: Plan<RecoverIntent>, run: RunRecord) =>

@@ -5,11 +5,10 @@ import type { GuestType, Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { guestConfigFolder } from '../../../src/core/pve/guest-config.ts';
 import { GUEST_NOUN, GUEST_TOOL } from '../../../src/core/pve/type-words.ts';
-import { uncheckedReceiveLines } from '../../../src/core/pve/unfinished-receive.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { codeBlock } from '../../../src/core/text/folded.ts';
 import { quoted } from '../../../src/core/text/parts.ts';
-import { uncheckedMoves } from '../../replication/receives/receive.ts';
+import { describeUncheckedMoves, uncheckedMoves } from '../../replication/receives/receive.ts';
 import type { RecoverIntent } from './intent.ts';
 import { EMPTY_DRIVE } from './start-obstacles.ts';
 
@@ -50,6 +49,7 @@ export function failedStartCard(plan: Plan<RecoverIntent>, run: RunRecord): Card
   const { id: vmid, name } = plan.target;
   const start = rowOf(run, 'start');
   if (!obstacles || start?.state !== 'failed') return undefined;
+  const unchecked = describeUncheckedMoves(uncheckedMoves(plan));
   const toWait =
     plan.intent.backup === undefined
       ? codeBlock(
@@ -64,9 +64,10 @@ export function failedStartCard(plan: Plan<RecoverIntent>, run: RunRecord): Card
     lines: [
       ...start.note.split('\n').map((line) => [quoted(line)]),
       ...run.left,
-      ...uncheckedReceiveLines(uncheckedMoves(plan)),
+      ...unchecked.lines,
       nextStep({ id: 'start-guest', says, needs: [] }),
     ],
+    ...(unchecked.code.length > 0 && { code: unchecked.code }),
     details: [...repairLines(plan), toWait],
     offers: [
       { label: `Start ${vmid}`, style: 'primary', command: `${GUEST_NOUN[typeOf(plan)]} start`, options: { vmid } },

@@ -9,7 +9,6 @@ import { STARTED_AT_HOME_ROW } from '../../../src/core/operations/guest/recovery
 import { checksOldCopies, joinOldCopies, oldCopiesAfter } from '../../../src/core/operations/old-copies.ts';
 import type { LeftOutGuest } from '../../../src/core/plans/left-out.ts';
 import { sameRequestFor } from '../../../src/core/plans/some-guests.ts';
-import { uncheckedReceiveLines } from '../../../src/core/pve/unfinished-receive.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import type { GuestOutcome } from '../../../src/core/text/outcome-rows.ts';
@@ -18,7 +17,7 @@ import { sayOnce } from '../../../src/core/text/say-once.ts';
 import { namesOfGuests, stated } from '../../../src/core/text/stated.ts';
 import { truncate } from '../../../src/core/text/untrusted.ts';
 import { resultWithOldCopies } from '../../replication/lost-changes/keep-cards.ts';
-import { uncheckedMoves } from '../../replication/receives/receive.ts';
+import { describeUncheckedMoves, uncheckedMoves } from '../../replication/receives/receive.ts';
 import type { RecoverIntent } from './intent.ts';
 import { leftOutOutcomes, rootBlocksOf } from './left-out-guests.ts';
 import { failedStartCard, repairLines, unlockAdvice } from './not-started.ts';
@@ -41,27 +40,25 @@ export function outcomesOfRecoveries(members: readonly Member[], leftOut: readon
   const offNode = waiting.length > 0 ? undefined : offNodeOfPlans(members.map(({ plan }) => plan));
   const guests = [...members.map(outcomeOfRecovery), ...leftOutOutcomes(leftOut, offNode)];
   const old = describeOldDisks(done);
-  const warnings = uncheckedReceiveLines(
-    members.flatMap(({ plan, run, state }) =>
-      state === 'done' || failedStartCard(plan, run) ? uncheckedMoves(plan) : [],
-    ),
-  );
+  const moved = members.filter(({ plan, run, state }) => state === 'done' || failedStartCard(plan, run));
+  const { lines: warnings, code } = describeUncheckedMoves(moved.flatMap(({ plan }) => uncheckedMoves(plan)));
 
   const savesData = old.isAtRisk && old.step !== undefined;
-  const forGuests = stepForFailed(members) ?? stepForWaiting(waiting);
+  const forFailed = stepForFailed(members);
+  const forGuests = forFailed ?? stepForWaiting(waiting);
   const isAwaited = guests.some(({ outcome }) => outcome.is === 'stays-down' && outcome.until !== undefined);
   const invitation = old.lines.find((line) => offNode !== undefined && nodeInvitedBy(line) === offNode);
   const bringsNodeBack = offNode && invitation && isAwaited && !savesData && !forGuests;
   let next = savesData ? old.step : (forGuests?.next ?? old.step);
   if (bringsNodeBack) next = adviceToBringBack(offNode);
-  const offers = [...(forGuests?.offers ?? []), ...(forGuests?.offers?.[0]?.command === 'recover' ? [] : waiting)];
+  const offers = [...(forGuests?.offers ?? []), ...(forFailed ? waiting : [])];
   const ownTexts = plans.flatMap((plan) => resultLines(plan).map((says) => ({ guest: plan.target, says })));
   return {
     guests,
     warnings,
     lines: old.lines.filter((line) => !bringsNodeBack || line !== invitation),
     next: next ?? stepForLeftOut(guests),
-    code: old.code,
+    code: [...code, ...(old.code ?? [])],
     offers: savesData ? offers.map(({ style: _, ...offer }) => offer) : offers,
     details: [
       ...plans.filter(({ intent }) => intent.lock !== null).flatMap(repairLines),

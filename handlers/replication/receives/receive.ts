@@ -6,7 +6,7 @@ import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import { isNodeCall } from '../../../src/core/plans/effects.ts';
 import type { Plan, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { uncheckedReceiveLines } from '../../../src/core/pve/unfinished-receive.ts';
+import { describeUncheckedReceive, endReceiveLine } from '../../../src/core/pve/unfinished-receive.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
 import { hasNothingToDo } from '../../operations/rehearse-on-node.ts';
 
@@ -52,7 +52,26 @@ export function uncheckedMoves({ intent: { to, copy }, target, steps }: Recovery
   return copy === null || isEnded ? [] : [{ vmid: Number(target.id), to }];
 }
 
-export function withReceiveWarning(result: Card, done: readonly { readonly plan: Recovery }[]): Card {
-  const warnings = uncheckedReceiveLines(done.flatMap(({ plan }) => uncheckedMoves(plan)));
-  return warnings.length > 0 ? { ...result, tone: 'warning', lines: [...warnings, ...(result.lines ?? [])] } : result;
+/** The bot has no way of its own, so root's line stays on the card. */
+export function describeUncheckedMoves(moves: readonly { readonly vmid: number; readonly to: string }[]) {
+  const byNode = [...Map.groupBy(moves, ({ to }) => to)];
+  const nodes = byNode.map(([node]) => node).join(' or ');
+  return {
+    lines:
+      byNode.length > 0
+        ? [`${describeUncheckedReceive(nodes)} First end any, as root there, with the line below.`]
+        : [],
+    code: byNode.map(([node, guests]) => `# As root on ${node}:\n${endReceiveLine(guests.map(({ vmid }) => vmid))}`),
+  };
+}
+
+export function withReceiveWarning(result: Card, plan: Recovery): Card {
+  const { lines, code } = describeUncheckedMoves(uncheckedMoves(plan));
+  if (lines.length === 0) return result;
+  return {
+    ...result,
+    tone: 'warning',
+    lines: [...lines, ...(result.lines ?? [])],
+    code: [...code, ...(result.code ?? [])],
+  };
 }

@@ -32,7 +32,7 @@ import {
   readMemberResults,
   wasRestoreStopped,
 } from './member-results.ts';
-import { firstAndRest, titleWithCounts, withoutLabel } from './outcomes-card.ts';
+import { firstAndRest, ROOM_FOR_NOTES, titleWithCounts, withoutLabel } from './outcomes-card.ts';
 
 /** On a card that is too long, causes and warnings get this much beside the numbers of all guests. */
 const ROOM_FOR_TEXT = 1000;
@@ -137,11 +137,8 @@ function cardWithRows(
   const left = stillThere.filter((line) => !isInRow(line));
   const isCount = (line: string) => line === describeFailedSteps(Number.parseInt(line, 10), plan);
   const ofRun = firstAndRest(noteLines(request, troubled).filter((line) => !isCount(line)));
-  const others = firstAndRest([
-    ...(left.length > 0 ? ['Still there:', ...left] : []),
-    ...ofSteps,
-    ...notesBesideLeftOut(plan),
-  ]);
+  const others = firstAndRest([...(left.length > 0 ? ['Still there:', ...left] : []), ...ofSteps]);
+  const notes = firstAndRest(notesBesideLeftOut(plan), ROOM_FOR_NOTES);
 
   const goOn = waysToGoOn(request, guests, scene.root);
   // A recovery that was cut short does not say that its node may return: that may be what has ended it.
@@ -153,7 +150,9 @@ function cardWithRows(
 
   const hasWarnings = outcomes.hasWarnings === true || ofSteps.length > 0;
   const offNode = offNodeOfPlans([plan]) ?? lostClusterOf(plan)?.nodes.join(', ');
-  const counted = isCutShort ? undefined : titleWithCounts(outcomes.guests, offNode, state !== 'done');
+  // A plan that an earlier version has stored names its left-out guests only in words.
+  const isUncounted = plan.isPartial && !plan.leftOut;
+  const counted = isCutShort || isUncounted ? undefined : titleWithCounts(outcomes.guests, offNode, state !== 'done');
   const result =
     state === 'done' && hasWarnings && !plan.isPartial
       ? 'Done, with WARNINGS'
@@ -167,6 +166,7 @@ function cardWithRows(
       ...ofRun.first,
       ...warnings,
       ...rows.lines,
+      ...notes.first,
       ...others.first,
       ...(outcomes.lines ?? []).filter(isTrue),
       ...step,
@@ -175,6 +175,7 @@ function cardWithRows(
     offers: [...goOn.offers, ...offers].slice(0, MOST_OFFERS),
     details: [
       ...ofRun.rest,
+      ...notes.rest,
       ...others.rest,
       ...stories.map(withoutLabel),
       ...stillThere.filter(isInRow),

@@ -10,9 +10,14 @@ import { vmidAndName } from '../../core/text/parts.ts';
 
 /** Each list of unknown length gets this much of the card, so that no chat cuts the rows or the step. */
 const ROOM_FOR_LIST = 600;
+/** Notes may name guests that are down. */
+export const ROOM_FOR_NOTES = 1400;
 
-export function firstAndRest(all: readonly CardText[]): { readonly first: CardText[]; readonly rest: CardText[] } {
-  const count = leadingLinesWithin(all.map(cardTextAsString), ROOM_FOR_LIST).length;
+export function firstAndRest(
+  all: readonly CardText[],
+  room = ROOM_FOR_LIST,
+): { readonly first: CardText[]; readonly rest: CardText[] } {
+  const count = leadingLinesWithin(all.map(cardTextAsString), room).length;
   const rest = all.slice(count);
   const more = rest.length > 0 ? [`… Details has ${countOf(rest.length, 'more line')}.`] : [];
   return { first: [...all.slice(0, count), ...more], rest };

@@ -53,7 +53,7 @@ test('an operator gets each guest from its best source, with the name and networ
   await world.oscar.says(`recover pve2 ${SAW}`);
   const plan = await world.nina.reads('start or restore 3 of 4 guests', 'Only replicas and shared disks');
   expect(plan.split('\n')[1]).toMatch(
-    /^Waiting for pve2 loses no data.*takes about \d+ min\. 102 guest102 and 1 more go back furthest, to \w+ \d\d:\d\d\.$/,
+    /^Waiting for pve2 loses no data.*takes about \d+ min\. 102 renamed and 1 more go back furthest, to \w+ \d\d:\d\d\.$/,
   );
   expect(plan).toMatch(/103 guest103 on pve1: backup of .* ago, not tested/);
   expect(plan).toMatch(/104 guest104 stays down.*104 guest104: Restored, it would lack mp0 \/data.*recover it alone/s);
@@ -119,7 +119,7 @@ test('a backup that is gone after the approval costs only its guest, also where 
   expect(await endOfRun(world)).toBe('failed');
   expect(runningOn(world, 'pve1').sort()).toEqual([101, 102]);
   expect(world.guest(103)?.node).toBe('pve2');
-  await world.oscar.reads('2 of 3 done', '✗ 103', 'belongs to pve2 as before');
+  await world.oscar.reads('2 guests of pve2 run, 103 guest103 is DOWN', '✗ 103', 'belongs to pve2 as before');
 });
 
 test('a backup storage that falls silent neither holds up the replicas nor voids their approval', async () => {
