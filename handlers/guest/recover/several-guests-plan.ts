@@ -97,7 +97,7 @@ function describeProofs(plans: readonly Recovery[]): CardText | undefined {
 
 function offDangers(plans: readonly Recovery[]): readonly Danger[] {
   return [...Map.groupBy(plans.filter(needsNodeOff), ({ intent }) => intent.from)].map(([node, own]) => {
-    const doubt = own.every(isFenced) ? `${own[0]?.intent.proof}. If` : `${NO_PROOF}: if`;
+    const doubt = own.every(isFenced) ? `${own[0]?.intent.proof ?? ''}. If` : `${NO_PROOF}: if`;
     return { code: 'destroys-data', says: `${node} must be switched off. ${doubt} it still runs, ${RUN_TWICE}.` };
   });
 }

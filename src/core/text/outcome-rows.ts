@@ -5,7 +5,7 @@ import type { Claim, LossClaim } from '../chat/claims.ts';
 import { cardText, cardTextAsString, cardTextParts } from './card-text.ts';
 import { formatAge, formatUpperBound } from './format.ts';
 import { guestPart, guestsPart, joinText, vmidAndName } from './parts.ts';
-import { namesOfGuests, stated } from './stated.ts';
+import { MAX_NAMED, namesOfGuests, stated } from './stated.ts';
 
 /**
  * A card about many guests has one row for each outcome, and not one for each guest. What is special about a guest goes
@@ -25,21 +25,21 @@ export type Outcome =
   | { readonly is: 'unknown' }
   /** Unless it has failed, the run has ended before its turn, or during it. */
   | { readonly is: 'not-recovered'; readonly hasFailed?: boolean }
-  | { readonly is: 'did-not-start'; readonly on?: string; readonly wasRestored?: boolean }
+  | Readonly<{ is: 'did-not-start'; on?: string; wasRestored?: boolean }>
   /** Nothing is under way that would start it. `until` names the node whose return would. */
   | { readonly is: 'stays-down'; readonly until?: string }
   /** For a card that only reports, and does not know what comes next. */
   | { readonly is: 'down'; readonly since?: CardText }
   | { readonly is: 'left-to-ha'; readonly isDoubted: boolean }
-  | { readonly is: 'starting'; readonly on?: string }
+  | Readonly<{ is: 'starting'; on?: string }>
   /** Without a claim, the loss is unknown. */
-  | { readonly is: 'runs-with-loss'; readonly on?: string; readonly loss: readonly LossClaim[] }
-  | { readonly is: 'runs'; readonly on?: string }
+  | Readonly<{ is: 'runs-with-loss'; on?: string; loss: LossClaim[] }>
+  | Readonly<{ is: 'runs'; on?: string }>
   /** Its recovery has failed, and it was started from its own disks again. */
-  | { readonly is: 'runs-at-home'; readonly on: string }
+  | Readonly<{ is: 'runs-at-home'; on: string }>
   | { readonly is: 'moves'; readonly as: 'offline'; readonly downtime?: number }
   | { readonly is: 'moves'; readonly as: 'running' | 'stopped' }
-  | { readonly is: 'stays'; readonly on: string };
+  | Readonly<{ is: 'stays'; on: string }>;
 
 export interface GuestOutcome {
   readonly guest: GuestName;
@@ -132,7 +132,7 @@ function kindOf(outcome: Outcome): string {
     case 'left-to-ha':
       return `${outcome.is} ${rankOf(outcome)}`;
     case 'stays-down':
-      return `${outcome.is} ${outcome.until}`;
+      return `${outcome.is} ${outcome.until ?? ''}`;
     case 'down':
       return `${outcome.is} ${cardTextAsString(outcome.since ?? '')}`;
     case 'runs-with-loss':
@@ -280,7 +280,8 @@ const inPortions = (all: readonly GuestOutcome[]): GuestOutcome[][] => [
 
 /** Repeats a row that has counted some of its guests, or has left out their nodes. */
 function restOfRow(row: Row): readonly CardText[] {
-  const isCounted = namesOfGuests(guestsOf(row)).says !== allNames(row).says;
+  // A list names a single guest that is left, rather than counting it.
+  const isCounted = row.length > MAX_NAMED + 1;
   const hidesNodes = !sharesNode(row) && row.length > MOST_WITH_NODES;
   if (!isCounted && !hidesNodes) return [];
   const { ofSeveral } = wordsOf(row);

@@ -46,7 +46,7 @@ export const stated = {
 
 const claimed = (says: string, ...claims: readonly Claim[]): CardClaim => ({ says, claims });
 
-const MAX_NAMED = 8;
+export const MAX_NAMED = 8;
 const MAX_MOVED_BACK = 4;
 
 const THREAT_WORDS: Readonly<Record<CopyThreat, string>> = {
