@@ -2,9 +2,9 @@ import { nextStep } from '../../src/core/alerts/advice.ts';
 import { ALERT_KEYS } from '../../src/core/alerts/alert-keys.ts';
 import type { Incident } from '../../src/core/alerts/incident.ts';
 import { type KeepOffOrder, keepOffText } from '../../src/core/alerts/keep-off.ts';
-import { isKind } from '../../src/core/alerts/news-kinds.ts';
+import { isKind, kindHasTrait } from '../../src/core/alerts/news-kinds.ts';
 import { isAboutWholeQuestion, type ShownOutcome } from '../../src/core/alerts/outcome.ts';
-import { problemsOfAlert } from '../../src/core/alerts/problems.ts';
+import { type Problem, problemsOfAlert } from '../../src/core/alerts/problems.ts';
 import { guestsOfNews } from '../../src/core/alerts/subjects.ts';
 import type { SummaryCard } from '../../src/core/alerts/summary.ts';
 import { toMs } from '../../src/core/basics/time-units.ts';
@@ -39,7 +39,7 @@ export interface Outage {
 
 /** `whole` is the card of an ordinary day, which goes under Details. */
 export function outageCard(outage: Outage, whole: Card, { clock, reader, zone }: ReadContext): SummaryCard {
-  const nodes = outage.alerts.flatMap(({ key }) => ALERT_KEYS.node.read(key)?.node ?? []).sort();
+  const nodes = outage.alerts.flatMap(nodeOf).sort();
   const { down, starting, unknown } = sortGuests(outage, nodes);
   const times = down.flatMap(({ lastSuccessAt }) => lastSuccessAt ?? []);
   const since = times.length > 0 ? [cardTimeNear(toMs(Math.min(...times)), clock.now(), zone)] : undefined;
@@ -50,7 +50,6 @@ export function outageCard(outage: Outage, whole: Card, { clock, reader, zone }:
   const lines = [...outage.keepOff.map((order) => keepOffText(order)), ...rows.lines];
   if (unknown.length > 0) lines.push(cardText`These may still run, or be down: ${namesOfGuests(unknown)}`);
   lines.push(quorumLine(outage.spare), ...runningLines(outage), ...outage.otherTroubles);
-  const links = outage.alerts.slice(0, MAX_NODES).map(({ id }) => [{ says: `alert ${id}`, to: { alert: id } }]);
   const states = [`${listFirstNames(nodes, MAX_NODES)} UNREACHABLE`];
   if (down.length > 0) states.push(`${countOf(down.length, 'guest')} DOWN`);
   if (unknown.length > 0) states.push(`${countOf(unknown.length, 'guest')} UNKNOWN`);
@@ -59,6 +58,8 @@ export function outageCard(outage: Outage, whole: Card, { clock, reader, zone }:
     ...unknown.map(({ vmid }) => vmid),
   ]);
   const folded = outage.open.filter((alert) => outage.alerts.includes(alert) || followsFrom(alert, nodes, vmids));
+  const toSee = folded.filter((alert) => outage.alerts.includes(alert) || alert.severity === 'critical');
+  const links = toSee.slice(0, MAX_NODES).map(({ id }) => [{ says: `alert ${id}`, to: { alert: id } }]);
   return {
     title: `${states.join(', ')}: cluster ${reader.name}`,
     tone: down.length > 0 ? 'bad' : 'warning',
@@ -81,12 +82,23 @@ function sortGuests({ alerts, guests, judged }: Outage, nodes: readonly string[]
   const ofRunning = judged.filter(({ question, isAccepted }) => question === 'guest-runs' && !isAccepted);
   const hit = ofRunning.filter(({ guest, node = '' }) => guest && (nodes.includes(node) || named.has(guest.vmid)));
   const inState = (wanted: ShownOutcome['state']) => hit.filter(({ state }) => state === wanted);
-  const onNodes = guests.filter(({ node }) => nodes.includes(node));
   // Monitoring may not have missed the node yet, and then still calls its guests good.
-  const inDoubt = new Set([...inState('unknown'), ...inState('good')].map(({ guest }) => guest?.vmid));
-  const unknown = ofRunning.some(isAboutWholeQuestion) ? onNodes : onNodes.filter(({ vmid }) => inDoubt.has(vmid));
-  return { down: inState('bad'), starting: inState('excused'), unknown };
+  const unseen = [...inState('unknown'), ...inState('good')].filter(({ node = '' }) => nodes.includes(node));
+  const offNodes = alerts.filter(saysNodeIsOff).flatMap(nodeOf);
+  const isOnOffNode = ({ node = '' }: ShownOutcome) => offNodes.includes(node);
+  const unknown = ofRunning.some(isAboutWholeQuestion)
+    ? guests.filter(({ node }) => nodes.includes(node))
+    : unseen.filter((one) => !isOnOffNode(one)).flatMap(({ guest }) => guest ?? []);
+  return { down: [...inState('bad'), ...unseen.filter(isOnOffNode)], starting: inState('excused'), unknown };
 }
+
+const nodeOf = ({ key }: Incident) => ALERT_KEYS.node.read(key)?.node ?? [];
+
+/** Once HA or a person has started one of its guests elsewhere, the alert calls the others down. */
+const saysNodeIsOff = ({ news }: Incident): boolean =>
+  news.some(
+    ({ kind, facts }) => kindHasTrait(kind, 'failover') || facts?.fencedAt !== undefined || facts?.recovered?.length,
+  );
 
 const quorumLine = (spare: number): string =>
   `The cluster has quorum, ${spare === 0 ? 'but can lose no more nodes' : `and can lose ${countOf(spare, 'more node')}`}.`;
@@ -98,15 +110,14 @@ function runningLines({ guests, unreachable }: Outage): string[] {
   return [`${countOf(running.length, 'guest')} ${running.length === 1 ? 'runs' : 'run'} on ${nodes}.`];
 }
 
-/** What is critical stays on the card, whatever has caused it. */
+/** A critical alert is folded only if the rows tell it, since it says that one of their guests is down. */
 function followsFrom(alert: Incident, nodes: readonly string[], hit: ReadonlySet<number | undefined>): boolean {
-  if (alert.severity === 'critical') return false;
+  const problems = problemsOfAlert(alert, []);
+  const isInRows = ({ kind, vmid }: Problem) =>
+    hit.has(vmid) && isKind(kind, 'guest-down', 'service-error', 'ha-may-not-start');
+  if (alert.severity === 'critical') return problems.every(isInRows);
   return (
     alert.follows !== undefined ||
-    problemsOfAlert(alert, []).every(
-      ({ kind, needs, vmid }) =>
-        nodes.some((node) => needs.includes(node)) ||
-        (hit.has(vmid) && isKind(kind, 'guest-down', 'service-error', 'ha-may-not-start')),
-    )
+    problems.every((one) => isInRows(one) || nodes.some((node) => one.needs.includes(node)))
   );
 }

@@ -11,6 +11,7 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { throwRefusal } from '../../../src/core/failure.ts';
 import { ARM_HA, haSid } from '../../../src/core/ha/ha.ts';
 import { haFailoverOf, readHaView, WHY_HA_WAITS } from '../../../src/core/ha/ha-moves.ts';
+import { judgeReplicas } from '../../../src/core/ha/replica-doubt.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { findSignOfLife } from '../../../src/core/pve/sign-of-life.ts';
@@ -89,12 +90,37 @@ export async function requireNotManagedByHa(guest: Guest, context: PlanContext):
     const next = cardText`check Datacenter → HA. To recover it without HA, on a node that is up: ${asCode(`ha-manager remove ${haSid(guest)}`)}, then ask again`;
     return throwRefusal('conflict', { why: `HA manages this guest, but ${fate}`, next });
   }
+  const doubt = await whyHaMayFail(guest, failover.nodes, context);
+  if (doubt)
+    throwRefusal('conflict', {
+      why: `HA manages this guest, and will try to start it on another node once ${guest.node} is fenced. It may stay down: ${doubt}`,
+      next: 'wait 3 min. If HA fails, the alert offers its recovery',
+      isLeftToHa: true,
+    });
   return throwRefusal('conflict', {
     why: `HA manages this guest, and starts it on another node once ${guest.node} is fenced`,
     next: 'wait 3 min, then check Datacenter → HA; if it is in error there, the failover card says what to do',
     needless: true,
     isLeftToHa: true,
   });
+}
+
+/** Monitoring has judged the guest while its node still answered, and the alerts about both say the same. */
+async function whyHaMayFail({ vmid }: Guest, nodes: readonly string[], { everything, monitored }: PlanContext) {
+  const outcomes = (await monitored?.alerts.outcomes(everything.name)) ?? [];
+  const judged = outcomes.find(({ question, guest }) => question === 'survival' && guest?.vmid === vmid);
+  if (judged?.state === 'excused') return `monitoring waits for ${judged.by}`;
+  if (judged && judged.state !== 'good') return judged.why;
+  const jobs = (await everything.replicationJobs()).filter(({ guest }) => guest === vmid);
+  const byReplicas = judgeReplicas(
+    jobs.map(({ target }) => target),
+    nodes,
+  );
+  if (byReplicas === 'may-lack-replica') return 'HA may choose a node that has no replica';
+  // A guest without a replica that was judged good has its disks on shared storage.
+  return byReplicas === 'not-replicated' && !judged
+    ? 'without a replica, that works only for disks on shared storage'
+    : undefined;
 }
 
 /** A plan keeps this of somebody's word that a node is off: which node, and when, in epoch seconds. */

@@ -137,13 +137,14 @@ export function adviceToReachDisks(guest: GuestName, missing: MissingDisksFact, 
   if (target === undefined) {
     const vmid = guestPart(guest, options.vmid);
     const waits = cardText`${vmid} must wait for ${from}, until the lost changes there are safe.`;
-    if (mustStayOff) return { id: 'wait-for-disks', says: waits, needs: [] };
+    const restore = { label: `Restore ${guest.vmid} from backup`, command, options: { vmid: options.vmid } };
+    if (mustStayOff) return { id: 'wait-for-disks', says: waits, needs: [], command: restore };
     return {
       id: 'start-node-with-disks',
       says: `start ${from}, and delete nothing there.`,
       needs: [from],
       otherwise: waits,
-      command: { label: `Restore ${guest.vmid} from backup`, command, options: { vmid: options.vmid } },
+      command: restore,
     };
   }
   const jobs = guestPart(guest, copies.map(({ job }) => job).join(', '));

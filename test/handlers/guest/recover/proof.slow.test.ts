@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { planOf, refusalOf } from '../../../support/commands/call-command.ts';
 import { NOW } from '../../../support/commands/fake-cluster-reader.ts';
+import { finishRun, letTimePass } from '../../../support/fakes/small-site.ts';
+import { openUntidySite } from '../../../support/fakes/untidy-site.ts';
 import { nodesWithReplicas, openWithOvh2Off, openWithReplica, place, SEEN, withOvh3Off } from './replicated-guests.ts';
 
 describe('recover', () => {
@@ -84,3 +86,28 @@ test('ct recover is refused while its node is online, for a guest under HA, and 
   await world.oscar.says(`ct recover 104 ${SEEN}`);
   expect(await world.oscar.reads('The cluster has no quorum')).toContain('pvecm expected 1');
 });
+
+test('a recovery before the fencing says that a guest may stay down, and the alert offers it once HA has failed', async () => {
+  const world = await openUntidySite();
+  const { nina, oscar } = world;
+  await oscar.says('recovery plan');
+  expect(await oscar.reads('second request')).toMatch(/may need a second request: .*107 shop/);
+
+  await world.simulator.unplug('pve2');
+  await oscar.says(`recover 100,107 ${SEEN}`);
+  await oscar.reads('Approval needed', '107 shop', 'ay stay down');
+  await nina.clicks('Approve');
+  await finishRun(world);
+  expect(await oscar.reads('100 wiki', '107 shop', 'ay stay down')).toMatch(/^⚠️/);
+
+  await letTimePass(world, 4, 0.5);
+  await oscar.says('status');
+  expect(await oscar.reads('pve2 UNREACHABLE')).toMatch(/^🔴 pve2 UNREACHABLE, 14 guests DOWN.*Down since .*107 shop/s);
+  await oscar.says('ha list');
+  expect(await oscar.reads('NOT protected')).not.toContain('waiting for');
+
+  await oscar.clicks('Restore 107 from backup');
+  await nina.clicks('Approve', '107 shop');
+  await finishRun(world);
+  expect(world.guest(107)?.running).toBe(true);
+}, 200_000);

@@ -44,6 +44,8 @@ describe('guests that were down while nobody could look', () => {
   test('are told when their node has started anew', () => {
     const [text] = afterSilence(100, 60);
     expect(text).toMatch(/^103 wiki was DOWN for about 2 min 10 s\nNo node answered, and ovh1 started anew\./);
+    // It may be stopped or set aside while the card stands.
+    expect(text).toMatch(/The guest started again on the same node\.$/);
   });
 
   test.each([
