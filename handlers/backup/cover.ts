@@ -14,7 +14,7 @@ export const backupCover = defineCommand({
   examples: ['backup cover', 'backup cover 110 nightly', 'backup cover vmid:110,115 job:nightly'],
   options: {
     vmid: optional(guestsOption, 'Numbers or names, with commas; default: all guests without a backup job'),
-    job: optional(backupJobOption, 'Backup job; default: the one that takes most guests'),
+    job: optional(backupJobOption, 'Backup job; default: the largest for all nodes, or else that of the guest’s node'),
   },
   positional: ['vmid', 'job'],
   action: 'backup.cover',
@@ -32,7 +32,9 @@ export const backupCover = defineCommand({
     const lines: CardText[] = [`The job runs ${plan.intent.schedule}. No backup is made before its next run.`];
     const { vmid } = plan.target;
     if (vmid !== undefined) lines.push(cardText`Next, for a backup now: ${commandText('backup run', { vmid })}`);
-    return resultCard(`Backup job ${plan.intent.job} now takes ${nameAddedGuests(plan)}`, run, lines);
+    const { job, jobOf } = plan.intent;
+    const takes = jobOf ? `jobs ${job} now take` : `job ${job} now takes`;
+    return resultCard(`Backup ${takes} ${nameAddedGuests(plan)}`, run, lines);
   },
 });
 

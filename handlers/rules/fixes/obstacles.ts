@@ -2,7 +2,7 @@ import type { BackupJob, GuestDetail } from '../../../src/core/cluster/cluster.t
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import type { ZfsCopyReport } from '../../../src/core/systems/zfs-copies.ts';
 import { allInSlices } from '../../../src/core/waiting/slices.ts';
-import { canTakeAnyGuest } from '../../backup/job-changes/add-guests.ts';
+import { jobsOpenTo, whyNoJobFor } from '../../backup/job-changes/add-guests.ts';
 import { tokenMayChangeJob } from '../../backup/job-changes/steps.ts';
 import { defaultReplicationTarget, whyNoDefaultTarget } from '../../ct/create/replication.ts';
 import { whyCannotReplicate } from '../../replication/jobs/obstacle.ts';
@@ -18,11 +18,9 @@ export async function withFixObstacles(
   jobs: readonly BackupJob[] | undefined,
   context: RulesContext,
 ): Promise<readonly CheckedGuest[]> {
-  const lacksJob = checked.some(({ breaches }) => breaches.some(({ rule }) => rule === 'backup'));
-  const backupObstacle = lacksJob ? await obstacleToBackup(jobs ?? [], context) : undefined;
   const obstacleTo = async ({ rule, fixable }: Breach, guest: GuestDetail) => {
     if (!fixable) return undefined;
-    if (rule === 'backup') return backupObstacle;
+    if (rule === 'backup') return obstacleToBackup(guest, jobs ?? [], context);
     if (rule !== 'replication') return undefined;
     const target = defaultReplicationTarget(context.defaults, guest.node, await context.reader.nodes());
     if (target === undefined) return whyNoDefaultTarget(context.defaults, guest.node);
@@ -38,11 +36,12 @@ export async function withFixObstacles(
 }
 
 async function obstacleToBackup(
+  guest: GuestDetail,
   jobs: readonly BackupJob[],
   { nodes, reader }: RulesContext,
 ): Promise<string | undefined> {
-  const [job] = jobs.filter(canTakeAnyGuest);
-  if (!job) return 'No enabled backup job takes guests of every node';
+  const [job] = jobsOpenTo(guest, jobs);
+  if (!job) return whyNoJobFor([guest]);
   const hasAccess = (await reader.nodes()).some(({ name, online }) => online && nodes.has(name));
   if (hasAccess || (await tokenMayChangeJob({ everything: reader }, job))) return undefined;
   return 'The bot may not change a backup job: add the guest in Proxmox, Datacenter → Backup';

@@ -35,6 +35,22 @@ describe('backup cover', () => {
     expect(jobs().get('all')?.exclude).toBeFalsy();
   });
 
+  test('where each node has its own job, each guest joins that of its node', async () => {
+    world = await openTestWorld({ ssh: true });
+    jobs().clear();
+    jobs().set('one', { ...job, id: 'one', node: 'ovh1', vmid: '102' });
+    jobs().set('two', { ...job, id: 'two', node: 'ovh2', vmid: '104' });
+    await world.oscar.says('backup cover 101,103,120');
+    await world.oscar.reads('add 2 guests to the backup jobs of their nodes', '120 staging. No enabled backup job');
+    await world.oscar.runsIt('jobs of their nodes');
+    await world.becomes('done', 'backup cover');
+    const guestsOf = (id: string) => jobs().get(id)?.vmid?.split(',').sort();
+    expect([guestsOf('one'), guestsOf('two')]).toEqual([
+      ['101', '102'],
+      ['103', '104'],
+    ]);
+  });
+
   const root = () => {
     const four = fourNodes();
     four.permissions = { '/': [...four.permissions['/']!, 'Sys.Modify', 'Pool.Allocate'] };
