@@ -26,7 +26,9 @@ export async function backupUsage(
   });
   if (own.length === 0) return rows;
   const ownRows = ownBackupUsage(await describeOwner(vmid, scan), own, now, scan);
-  return [...ownRows.map((row): UsageRow => ({ ...row, isBackup: true })), ...rows];
+  const isAlive = scan.guests.some((guest) => guest.vmid === vmid);
+  const nextBackup = isAlive ? own.reduce((a, b) => (b.at > a.at ? b : a)).size : undefined;
+  return [...ownRows.map((row): UsageRow => ({ ...row, isBackup: true, nextBackup })), ...rows];
 }
 
 function ownBackupUsage(label: string, backups: readonly StoredVolume[], now: number, scan: StorageScan): UsageRow[] {

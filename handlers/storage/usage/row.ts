@@ -10,6 +10,8 @@ export interface UsageRow {
   readonly what: string;
   readonly bytes: number;
   readonly isBackup?: true;
+  /** The size of the guest's newest backup, which its next one will need too. */
+  readonly nextBackup?: number | undefined;
   /** `bytes` is only its limit. What it really uses is not known. */
   readonly upTo?: true;
   /** It uses that much for sure, and perhaps more. */

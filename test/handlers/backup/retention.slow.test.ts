@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { backup, backupJob, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { backup, backupJob, fourNodes, GIB } from '../../support/commands/fake-cluster-reader.ts';
+import { scenarioWith, storage, world as withWorld } from '../../support/commands/scenario.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 describe('backup retention', () => {
@@ -27,6 +28,15 @@ describe('backup retention', () => {
     expect(plan.guests?.map(({ vmid }) => vmid)).toEqual([103, 117]);
     const { text, file } = goldenPlan('backup retention', plan);
     await expect(text).toMatchFileSnapshot(file);
+  });
+
+  test.each([
+    [1, true],
+    [900, false],
+  ])('with %d of 1000 GiB free, whether the plan says that older backups must go first', async (free, saysSo) => {
+    const { world } = scenarioWith(withWorld(nights(6)), storage('backups', { free: free * GIB, total: 1000 * GIB }));
+    const { observations } = await planOf('backup retention', { job: 'nightly', keep: '3 daily' }, world);
+    expect(observations.some(({ value }) => /frees no room.*delete older backups first/.test(value))).toBe(saysSo);
   });
 
   test('finds a job by its comment, unless two have it', async () => {

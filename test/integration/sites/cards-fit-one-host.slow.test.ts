@@ -51,5 +51,5 @@ test('the guests without a copy are listed without a column for HA', async () =>
 test('a full backup disk leads to retention', async () => {
   world.simulator.world.fill('pve', 'usb', 2 ** 30);
   await world.alice.says('storage space pve usb');
-  expect(await world.alice.reads('keep fewer backups')).not.toContain('move a guest');
+  expect(await world.alice.reads('delete older backups first')).not.toContain('move a guest');
 });
