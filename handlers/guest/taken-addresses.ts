@@ -1,10 +1,13 @@
-import type { ClusterReader, Guest } from '../../src/core/cluster/cluster.ts';
+import { toMs } from '../../src/core/basics/time-units.ts';
+import type { ClusterReader, Guest, GuestDetail } from '../../src/core/cluster/cluster.ts';
 import { reachableAddresses } from '../../src/core/cluster/networks.ts';
+import { AGENTS_AT_ONCE, askAgentForAddresses } from '../../src/core/cluster/vm-addresses.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { canonicalIp } from '../../src/core/network/ip-addresses.ts';
-import { asOptional } from '../../src/core/waiting/bystanders.ts';
+import { asOptional, outsideDeadline } from '../../src/core/waiting/bystanders.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
+import { within } from '../../src/core/waiting/within.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import {
   asksForAddress,
@@ -31,6 +34,8 @@ export interface TakenAddresses {
   readonly guests: readonly NetworkedGuest[];
   /** It is read only where a guest gets a new address. */
   readonly routed?: RoutedAddresses;
+  /** So is what guest agents report. Root in a VM can claim any address, so these are only avoided and warned of. */
+  readonly reported?: ReadonlyMap<string, Guest> | undefined;
 }
 
 export const NO_TAKEN_ADDRESSES: TakenAddresses = {
@@ -94,6 +99,36 @@ export async function readTakenAddresses(sources: NetworkSources, thorough = fal
   const routers = details.flatMap(({ networks }) => networks.flatMap(({ gateway, gateway6 }) => [gateway, gateway6]));
   const gateways = new Set(routers.flatMap((router) => canonicalIp(router) ?? []));
   return { byIp, shared, ...ofNodes, gateways, unread: [...unread].sort(), guests: details };
+}
+
+/** Whichever agents have not answered by then are passed over. */
+const AGENTS_MS = toMs(4);
+
+/** Asks the agents of the running VMs other than `ownVmid`, since an address that was set inside is in no config. */
+export async function readReportedAddresses(
+  { everything, nodes }: NetworkSources,
+  ownVmid?: number,
+): Promise<ReadonlyMap<string, Guest>> {
+  const guests = await everything.guests();
+  const vms = guests.filter(({ status, type, vmid }) => type === 'qemu' && status === 'running' && vmid !== ownVmid);
+  const reported = new Map<string, Guest>();
+  let isLate = false;
+  const askAgent = async (vm: GuestDetail) => {
+    if (isLate) return;
+    let question: ReturnType<ClusterReader['vmInterfaces']> | undefined;
+    const reader = { vmInterfaces: () => (question = everything.vmInterfaces(vm)) };
+    for (const ip of answerOf(await askAgentForAddresses(vm, { reader, nodes })) ?? []) reported.set(ip, vm);
+    // A question that was given up still holds its worker.
+    await Promise.allSettled([question]);
+  };
+  const askOnNode = async (ofNode: readonly Guest[]) => {
+    const details = await mapWithLimit(ofNode, (vm) => attempt(() => everything.guestDetailFromConfig(vm)));
+    const readable = details.flatMap((detail) => answerOf(detail) ?? []);
+    await outsideDeadline(() => mapWithLimit(readable, askAgent, AGENTS_AT_ONCE));
+  };
+  await within(AGENTS_MS, Promise.all([...Map.groupBy(vms, ({ node }) => node).values()].map(askOnNode)));
+  isLate = true;
+  return new Map(reported);
 }
 
 /** A node may go down between two answers; a guest destroyed meanwhile has no address any more. */

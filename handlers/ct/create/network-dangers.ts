@@ -11,6 +11,7 @@ import {
   parseIpInNetwork,
 } from '../../../src/core/network/ip-addresses.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { listAtMost } from '../../../src/core/text/format.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { type GuestAddress, isInSameNetwork } from '../../guest/address.ts';
@@ -60,13 +61,29 @@ export async function findNetworkDangers(
     const says = `The interfaces of ${name} cannot be read: it may already use ${ips.join(' or ')}.`;
     risks.push({ code: `addresses-unread:${name}`, says });
   }
-  risks.push(...oldRouteDangers(ips, taken, context));
+  risks.push(...(await reportedAddressDangers(ips, taken, context)), ...oldRouteDangers(ips, taken, context));
   const usesRange = families.some(({ rule }) => rule.kind === 'range');
   if (usesRange && !(await tokenHasPrivilege(context, 'VM.Audit', '/vms'))) {
     const says = `The bot's token does not see all guests: one of the others may already use ${ips.join(' or ')}.`;
     risks.push({ code: 'addresses-hidden', says });
   }
   return { risks, observations: fits.flatMap((fit) => fit.observations) };
+}
+
+/** Only a VM that the asker may see is named. */
+async function reportedAddressDangers(
+  ips: readonly string[],
+  { reported }: TakenAddresses,
+  { reader }: PlanContext,
+): Promise<readonly PlanDanger[]> {
+  const clashes = [...(reported ?? [])].filter(([ip]) => ips.includes(ip));
+  if (clashes.length === 0) return [];
+  const visible = new Set((await reader.guests()).map(({ vmid }) => vmid));
+  const uses = clashes.map(
+    ([ip, vm]) =>
+      `${visible.has(vm.vmid) ? guestLabel(vm) : 'A running VM'} already uses ${ip}, as its guest agent reports.`,
+  );
+  return [{ code: 'same-address', says: `${uses.join(' ')} While both run, they take each other’s traffic.` }];
 }
 
 function oldRouteDangers(

@@ -5,7 +5,7 @@ import { mapWithLimit } from '../waiting/slices.ts';
 import type { ClusterReader, Guest, GuestDetail } from './cluster.ts';
 import { reachableAddresses } from './networks.ts';
 import { isHostOf } from './storage-servers.ts';
-import { type AgentWays, askAgentForAddresses } from './vm-addresses.ts';
+import { AGENTS_AT_ONCE, type AgentWays, askAgentForAddresses } from './vm-addresses.ts';
 
 /** Finds the node or the guest that has the address or the name of a storage's server. */
 
@@ -21,9 +21,6 @@ interface Sources {
   readonly reader: ClusterReader;
   readonly nodes?: AgentWays['nodes'];
 }
-
-/** A guest agent that is dead holds one of the three API workers of its node for some seconds. */
-const AGENTS_AT_ONCE = 2;
 
 const ifReadable = <T>(read: () => Promise<T>) => unlessFailed(() => asOptional(read));
 

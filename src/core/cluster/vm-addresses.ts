@@ -43,6 +43,9 @@ export async function readAgentAddresses(
   return { value: facts.data.addresses.filter((address) => !isInNetworks(address, NO_MACHINES)) };
 }
 
+/** A guest agent that is dead holds one of the three API workers of its node for some seconds. */
+export const AGENTS_AT_ONCE = 2;
+
 /** A card waits this many seconds for a guest agent. */
 const AGENT_PATIENCE = 2;
 /** Over SSH, the node program has to start first. */

@@ -2,17 +2,29 @@ import { expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
 import { commandNamed, defaults } from '../../../support/commands/call-command.ts';
 import { fourNodes, withNodesOff } from '../../../support/commands/fake-cluster-reader.ts';
-import { all, type Given, guest, hidden, unanswered, world } from '../../../support/commands/scenario.ts';
-import { danger, interfaces, SAFE, TYPED, withIpv6 } from './network-cases.ts';
+import {
+  all,
+  contextOf,
+  type Given,
+  guest,
+  hidden,
+  scenarioWith,
+  unanswered,
+  world,
+} from '../../../support/commands/scenario.ts';
+import { danger, inRange, interfaces, SAFE, TYPED, withIpv6 } from './network-cases.ts';
 import {
   answers,
+  type Context,
   cards,
   config,
   createOnOvh1,
   expectDecision,
   leases,
+  planContainer,
   planNewbie,
   type Row,
+  type Typed,
   text,
 } from './scenario.ts';
 
@@ -114,4 +126,24 @@ test('guests of a dead node may hold the address, which is a risk people see', a
   const world = withNodesOff(fourNodes(), 'ovh2');
   const codes = (await planNewbie({}, world)).risks.map((risk) => risk.code);
   expect(codes).toEqual(['addresses-unread:ovh2', 'quorum-margin-0']);
+});
+
+const MAC = 'BC:24:11:00:02:00';
+const hasAgent = all(cards(200, { mac: MAC, ip: undefined }), guest(200, { hasAgent: true }));
+const reports = (ip: string) =>
+  all(hasAgent, answers({ vmInterfaces: async () => [{ name: 'eth0', mac: MAC, addresses: [`${ip}/24`] }] }));
+
+// biome-ignore format: this is a table
+test.each<[string, Typed, string, RegExp | undefined, ...Given[]]>([
+  ['skips the number that gives it', {}, '10.1.0.101/24', undefined, reports('10.1.0.100')],
+  ['skips it in a range', {}, '10.1.0.51/24', undefined, inRange, reports('10.1.0.50')],
+  ['warns if it was typed', TYPED, '10.1.0.50/24', /^VM 200 win already uses 10.1.0.50/, reports('10.1.0.50')],
+  ['warns if its number was typed', { vmid: '100' }, '10.1.0.100/24', /already uses/, reports('10.1.0.100')],
+  ['does not name a hidden VM', TYPED, '10.1.0.50/24', /^A running VM already/, reports('10.1.0.50'), hidden(200)],
+  ['does not ask a stopped VM', {}, '10.1.0.100/24', undefined, reports('10.1.0.100'), guest(200, { status: 'stopped' })],
+  ['goes on without an answer', {}, '10.1.0.100/24', undefined, hasAgent, unanswered('vmInterfaces')],
+])('of an address that a guest agent reports, a new container %s', async (_, typed, address, says, ...given) => {
+  const { intent, risks } = await planContainer({ node: 'ovh1', ...typed }, contextOf(scenarioWith(...given)) as Context);
+  expect(intent.address).toBe(address);
+  expect(risks.find(({ code }) => code === 'same-address')?.says).toEqual(says && expect.stringMatching(says));
 });
