@@ -44,6 +44,8 @@ const NEGATION = /\b(?:do not|don['’]?t|never|except|excluding|(?:all|everythi
 /** Such a line wonders about a change, and does not ask for it. */
 const HEDGE =
   /^(?!(?:can|could|would|will) you )(?:(?:how|can|could|may|is|are|was|were|did|does|do|has|have|will|would) |.*\?$)| (?:if|or|is|was|has|did) |\b(?:should|shall|maybe)\b/i;
+/** The commands that end or delete something. `task stop` is left out: it asks which task is meant. */
+const TAKES_AWAY = /\b(?:remove|delete|exclude|revoke|rollback|shutdown|(?<!task )stop)$/;
 const MAX_NAMESAKES = 3;
 
 export const lineOf = ({ command, options }: ParsedCommand): string =>
@@ -271,6 +273,8 @@ function isPoor(reading: Reading, words: readonly Word[], { asking, entries, ver
   // Without its `force:no`, the offer for `stop 200 force:no` would do what the line rules out.
   if (unused.some((word) => saysNo({ ...word, label: undefined }))) return true;
   if (NEGATION.test(passedOver.join(' ')) || unused.some((word) => word === first && asks(word))) return true;
+  // `remove wiki from the backup tests` asks for less than the end of its backups.
+  if (TAKES_AWAY.test(command.name) && unused.some(namesOtherSubject)) return true;
   const isEssential = (word: Word) => {
     const [after, ...rest] = words.slice(words.indexOf(word) + 1).slice(0, 3);
     const isTarget = after?.guest || after?.names.node || isGroupKind(after?.label);
@@ -282,6 +286,11 @@ function isPoor(reading: Reading, words: readonly Word[], { asking, entries, ver
   };
   return (command.shortFor !== undefined || !hasGaps(reading)) && unused.some(isEssential);
 }
+
+/** An option of Proxmox's own tools or a time says only how or when. */
+const namesOtherSubject = ({ forms, names, text, typed }: Word): boolean =>
+  names.path !== undefined ||
+  (forms.length > 0 && !typed.startsWith('-') && !isTimeWord(text) && !/^yesterday$/i.test(text));
 
 /** `can I reboot wiki` asks about a right, or politely for the reboot. `can nina reboot wiki` only asks. */
 function askedPermission([first, who, ...rest]: readonly TypedWord[], lexicon: Lexicon, names: Names) {
