@@ -19,3 +19,14 @@ test.each<[string, News, unknown[]]>([
   expect(grouped.changed).toMatchObject(changed);
   expect([...grouped.newsById.values()].flat()).toEqual([]);
 });
+
+test.each([
+  ['planned', 1],
+  ['silenced', 2],
+  ['existing', 2],
+] as const)('an alert that is held as %s and a problem that it explains make %d cards', (heldFor, cards) => {
+  const [held] = groupNews([], [lost(10)], 10_000).changed;
+  const explained = { ...lost(20), kind: 'host-trouble', incident: 'other', explainedBy: ['node/ovh2'] } as News;
+  const { changed } = groupNews([{ ...held!, heldFor }], [explained], 20_000);
+  expect(new Set([held!.id, ...changed.map(({ id }) => id)]).size).toBe(cards);
+});
