@@ -31,6 +31,9 @@ import { findNewerOfUnknownOwner } from './owners.ts';
 import type { SilentStorage } from './silent-storages.ts';
 import { backupJobStorage } from './storages.ts';
 
+/** By vmid, in epoch seconds. */
+type CreationTimes = ReadonlyMap<number, number | undefined>;
+
 /** Finds each guest's last successful backup for `backup list`, and whether it is overdue or UNKNOWN, as alerts do. */
 
 export interface GuestBackupState {
@@ -74,11 +77,12 @@ export async function readBackupStates(
   inventory: BackupInventory,
   details: readonly GuestDetail[],
   context: ReadContext,
+  knownCreations?: CreationTimes,
 ): Promise<GuestBackupState[]> {
   const [outcomes, exceptions, createdAt] = await Promise.all([
     context.alerts.outcomes(context.reader.name),
     context.alerts.exceptions(context.reader.name),
-    readCreationTimes(guests, inventory, context),
+    readCreationTimes(guests, inventory, context, knownCreations),
   ]);
   const disks = new Map(details.map((detail) => [detail.vmid, disksOfCopy('backup', detail).missingDisk]));
   const vmids = new Set((await context.reader.guests()).map(({ vmid }) => vmid));
@@ -219,7 +223,12 @@ function mayHaveUnseenBackup(
 const MAX_ASKED = 30;
 
 /** Returns when the guests without a backup were created, if that was lately and their node says so. */
-async function readCreationTimes(guests: readonly Guest[], inventory: BackupInventory, { clock, reader }: ReadContext) {
+export async function readCreationTimes(
+  guests: readonly Guest[],
+  inventory: BackupInventory,
+  { clock, reader }: ReadContext,
+  known: CreationTimes = new Map(),
+): Promise<CreationTimes> {
   const now = toSeconds(clock.now());
   const withoutBackup = guests.filter(
     ({ vmid, status }) =>
@@ -228,6 +237,7 @@ async function readCreationTimes(guests: readonly Guest[], inventory: BackupInve
       !backupsByGuest(inventory.backups).get(vmid)?.some(isOwnBackup),
   );
   const times = await mapWithLimit(withoutBackup.slice(-MAX_ASKED), async (guest) => {
+    if (known.has(guest.vmid)) return [guest.vmid, known.get(guest.vmid)] as const;
     const jobs = inventory.jobs?.filter((job) => backupJobIncludes(job, guest)) ?? [];
     return [guest.vmid, answerOf(await attempt(() => reader.guestCreatedAt(guest, now - maxBackupAge(jobs))))] as const;
   });

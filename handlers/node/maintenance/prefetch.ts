@@ -9,7 +9,7 @@ import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 
 /** Begins the questions that the checks will ask about a node that leaves. */
 export function prefetchForNodeChecks(node: string, reader: ClusterReader): void {
-  void Promise.allSettled([reader.ceph(), reader.nodeAddresses(node)]);
+  void Promise.allSettled([reader.ceph(), reader.nodeAddresses(node), reader.membership('each-node')]);
 }
 
 /** Begins the questions that planning the moves of its guests will ask. */
@@ -18,10 +18,15 @@ export function prefetchForDrainMoves(node: string, reader: ClusterReader): void
     const [guests, nodes] = await Promise.all([reader.guests(), reader.nodes()]);
     const guestsOfNode = guests.filter((guest) => guest.node === node);
     const hasVms = guestsOfNode.some(({ status, type }) => type === 'qemu' && status !== 'stopped');
-    const nodesToAsk = hasVms ? nodes.filter(({ online }) => online) : [];
+    const up = nodes.filter(({ online }) => online);
+    const readGuestsAndVersions = async () => {
+      const details = await mapWithLimit(guestsOfNode, (guest) => reader.guestDetail(guest));
+      // Such a guest can only go to a node whose version keeps its identity.
+      if (details.some(({ pveIdentity }) => pveIdentity)) await mapWithLimit(up, ({ name }) => reader.node(name));
+    };
     await Promise.allSettled([
-      mapWithLimit(guestsOfNode, (guest) => reader.guestDetail(guest)),
-      mapWithLimit(nodesToAsk, ({ name }) => reader.canMigrateConntrack(name)),
+      readGuestsAndVersions(),
+      mapWithLimit(hasVms ? up : [], ({ name }) => reader.canMigrateConntrack(name)),
     ]);
   };
   void Promise.allSettled([asOptional(read)]);
