@@ -15,7 +15,10 @@ import type { ClusterSetups } from './cluster-setups.ts';
 
 /** An offer is checked by making the plan of its command and dropping it, so no card has rules of its own. */
 
-type Use = Pick<CommandOffer, 'command' | 'options' | 'plansSlowly'>;
+type Use = Pick<CommandOffer, 'command' | 'options' | 'plansSlowly'> & {
+  /** Its guest is planned as one of several, which are left out more readily than one that is named alone. */
+  readonly isAmongSeveral?: true;
+};
 type MakePlan = (
   command: ChangeCommand,
   values: Readonly<Record<string, unknown>>,
@@ -55,7 +58,8 @@ interface Checked {
   readonly pauseMs: number;
 }
 
-const keyOf = ({ command, options }: Use): string => canonicalJson([command, options]);
+const keyOf = ({ command, options, isAmongSeveral }: Use): string =>
+  canonicalJson([command, options, isAmongSeveral ?? false]);
 
 export class OfferChecks {
   readonly #parts: OfferChecksParts;
@@ -134,7 +138,8 @@ export class OfferChecks {
         ownOptionName(command, name),
         text || TYPED_LATER,
       ]);
-      await plan(command, checkOptions({ command, options: Object.fromEntries(given) }, ''), cluster);
+      const values = checkOptions({ command, options: Object.fromEntries(given) }, '');
+      await plan(command, use.isAmongSeveral ? { ...values, vmid: [values['vmid']] } : values, cluster);
     } catch (error) {
       if (!(error instanceof Failed))
         log.warn({ command: use.command, error: String(error) }, 'a button was not checked');

@@ -32,8 +32,8 @@ export type Outcome =
   | { readonly is: 'down'; readonly since?: CardText }
   | { readonly is: 'left-to-ha'; readonly isDoubted: boolean }
   | Readonly<{ is: 'starting'; on?: string }>
-  /** Without a claim, the loss is unknown. */
-  | Readonly<{ is: 'runs-with-loss'; on?: string; loss: LossClaim[] }>
+  /** Without a claim, the loss is unknown. With `mayNotRun`, the row says nothing of the present. */
+  | Readonly<{ is: 'runs-with-loss'; on?: string; loss: LossClaim[]; mayNotRun?: boolean }>
   | Readonly<{ is: 'runs'; on?: string }>
   /** Its recovery has failed, and it was started from its own disks again. */
   | Readonly<{ is: 'runs-at-home'; on: string }>
@@ -136,7 +136,7 @@ function kindOf(outcome: Outcome): string {
     case 'down':
       return `${outcome.is} ${cardTextAsString(outcome.since ?? '')}`;
     case 'runs-with-loss':
-      return `${outcome.is} ${figure === undefined} ${figure === 0}`;
+      return `${outcome.is} ${figure === undefined} ${figure === 0} ${outcome.mayNotRun === true}`;
     case 'moves':
       return `${outcome.is} ${outcome.as}`;
     default:
@@ -226,6 +226,7 @@ function wordsOf(row: Row): { readonly ofOne?: CardText; readonly ofSeveral: Car
     case 'runs-with-loss': {
       const losses = lossesOf(row);
       const loss = losses.length > 0 ? describeLoss(losses) : 'may have lost changes';
+      if (outcome.mayNotRun) return both(loss, loss);
       return both(cardText`runs${on}, and ${loss}`, cardText`run${on}, and ${loss}`);
     }
     case 'runs':

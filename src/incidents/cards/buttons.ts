@@ -19,7 +19,7 @@ import { logBeforeBootOffer } from '../../monitoring/systems/hosts/crashes.ts';
 import { excludeDestroyedOffers } from '../backups/destroyed-guests.ts';
 import { failedBackupOffers, unlockOffers, withoutBackedUpGuests } from '../backups/failed-backups.ts';
 import { copiesOfAlert, MOVE_HOME_OFFERED_MS } from '../failover/alert-copies.ts';
-import { reachDisksOffers } from '../failover/card.ts';
+import { hasStepForGuest, reachDisksOffers } from '../failover/card.ts';
 import { recoverGuestOffers } from '../failover/recovered-card.ts';
 import { nodeOfAlertKey } from '../kinds.ts';
 import { findRequestDoing } from '../requests-at-work.ts';
@@ -134,7 +134,7 @@ export function offersToFix(
   requests?: AlertCardContext['requests'],
 ): readonly CommandOffer[] {
   const forFailedNode = [
-    ...lostChangesOffers(incident),
+    ...inDetailsIf(hasStepForGuest(incident), lostChangesOffers(incident)),
     ...reachDisksOffers(incident).slice(0, MAX_BUTTONS),
     ...recoverGuestOffers(incident, judge, requests),
   ];

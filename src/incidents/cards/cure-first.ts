@@ -1,6 +1,7 @@
-import { adviceOf } from '../../core/alerts/advice.ts';
+import { adviceOf, nextStep } from '../../core/alerts/advice.ts';
 import type { CardText, CommandOffer } from '../../core/chat/card.ts';
 import { cardTextParts, isCommandPart } from '../../core/text/card-text.ts';
+import { KEEP_THE_CHANGES } from '../../monitoring/detectors/ha/lost-changes-advice.ts';
 import type { IncidentMessagesParts } from '../parts.ts';
 
 type Parts = Pick<IncidentMessagesParts, 'isChange'>;
@@ -27,9 +28,12 @@ export function onlyNames(line: CardText, { command }: CommandOffer): boolean {
   return parts.length > 0 && parts.every((part) => isCommandPart(part) && part.command === command);
 }
 
-/** The line with the command behind “Keep lost changes” is for pagers and threads, which lack that button. */
-export const repeatsKeepButton = (line: CardText, offers: readonly CommandOffer[]): boolean =>
-  !adviceOf(line) &&
-  [offers, cardTextParts(line).filter(isCommandPart)].every((all) =>
+/** The command behind “Keep lost changes” is for pagers and threads, which lack that button. */
+export function withoutKeepCommand(line: CardText, offers: readonly CommandOffer[]): CardText[] {
+  const isRepeated = [offers, cardTextParts(line).filter(isCommandPart)].every((all) =>
     all.some((one) => one.command === 'replication keep'),
   );
+  const advice = adviceOf(line);
+  if (!isRepeated || (advice && advice.id !== 'keep-off')) return [line];
+  return advice ? [nextStep({ ...advice, says: `${KEEP_THE_CHANGES}.` })] : [];
+}

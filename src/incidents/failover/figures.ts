@@ -6,7 +6,7 @@ import { cardText } from '../../core/text/card-text.ts';
 import { formatClockTime, formatZoneName } from '../../core/text/format.ts';
 import { joinText, vmidAndName } from '../../core/text/parts.ts';
 import { stated } from '../../core/text/stated.ts';
-import { describeDataLoss, lossClaims, summarizeDataLosses } from '../../monitoring/detectors/ha/data-loss.ts';
+import { describeDataLoss, lossClaims } from '../../monitoring/detectors/ha/data-loss.ts';
 import { downtimeClaim, downtimeOf } from '../../monitoring/detectors/ha/downtime.ts';
 import { clockWithZone } from '../news-text.ts';
 
@@ -50,14 +50,6 @@ export function describeFailoverDowntime(move: FailoverNews): CardText {
   const downtime = downtimeOfNews(move);
   if (downtime === undefined) return `${vmidAndName(guest)} starts on ${to ?? 'another node'}`;
   return cardText`${vmidAndName(guest)} ${stated.downtime(downtimeClaim(guest.vmid, downtime))}`;
-}
-
-export function describeLoss(move: FailoverNews): CardText {
-  const { guest, dataLoss, to } = move;
-  const loss = lossPart(move);
-  if (move.facts?.byHand) return cardText`${vmidAndName(guest)}, recovered on ${to ?? 'another node'}: ${loss}.`;
-  if (dataLoss?.seconds && !dataLoss.disks) return cardText`${vmidAndName(guest)} ${loss}.`;
-  return cardText`${vmidAndName(guest)}: ${loss}.`;
 }
 
 export function nodeTimeLines(
@@ -109,8 +101,4 @@ export function describeRecovery(
 
 export function describeDowntimeAndLoss(move: FailoverNews): CardText {
   return cardText`${describeFailoverDowntime(move)}, ${lossPart(move)}`;
-}
-
-export function summarizeLosses(moves: readonly FailoverNews[]): CardText {
-  return summarizeDataLosses(moves.map(({ guest, dataLoss }) => ({ vmid: guest.vmid, loss: dataLoss })));
 }

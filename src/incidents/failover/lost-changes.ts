@@ -12,6 +12,7 @@ import {
   adviceForCopies,
   describeWorkLeft,
   switchedOffLines,
+  withOrderApart,
 } from '../../monitoring/detectors/ha/lost-changes-advice.ts';
 import { nodeOfAlertKey } from '../kinds.ts';
 import { clockWithZone, linkToAlert } from '../news-text.ts';
@@ -46,6 +47,8 @@ export function observedCopyLines(incident: Incident, zone: string) {
 }
 
 interface LostChangesText {
+  /** While the alert is open, the state of the changes stands apart from what to do about them. */
+  readonly states?: readonly CardText[];
   readonly lines: readonly CardText[];
   readonly details: readonly CardText[];
 }
@@ -65,7 +68,8 @@ export function describeLostChanges(
   if (node === undefined) return { lines, details: [] };
   if (incident.state === 'open')
     return {
-      lines: [...states, ...(advice ? adviceLines(advice) : rejoinLines(incident, node, orders, down))],
+      states,
+      lines: advice ? adviceLines(withOrderApart(advice, copies)) : rejoinLines(incident, node, orders, down),
       details: switches,
     };
 
@@ -102,6 +106,7 @@ function rejoinLines(incident: Incident, node: string, orders: NodeOrders, down:
  */
 export function recoverOrRejoin(node: string, down: readonly GuestName[], invitation: CardText): CardText {
   if (down.length === 0) return invitation;
-  const says = `start ${nameOrCount(down)} elsewhere, or bring the node back: `;
+  // Of several, the request may have to leave some out.
+  const says = `start ${down.length === 1 ? nameOrCount(down) : 'the guests'} elsewhere, or bring the node back: `;
   return cardText`${{ says, command: 'recover', options: { vmid: node }, vmids: [], isAside: true }}${invitation}`;
 }

@@ -8,15 +8,10 @@ import { stated } from '../../core/text/stated.ts';
 import { lossClaims } from '../../monitoring/detectors/ha/data-loss.ts';
 import { downtimeClaim } from '../../monitoring/detectors/ha/downtime.ts';
 import { nodeOfAlertKey } from '../kinds.ts';
-import {
-  failoversAndRecoveries,
-  isFailedFailover,
-  isRecoveredByHand,
-  unmanagedGuests,
-  wasShutDownOnPurpose,
-} from './card.ts';
+import { failoversAndRecoveries, unmanagedGuests, wasShutDownOnPurpose } from './card.ts';
 import { downtimeAndLossClaims, downtimeOfNews, type FailoverNews, fencedBy, fencedClaim } from './figures.ts';
 import { wasNodeRemoved } from './lost-changes.ts';
+import { isFailedFailover, isRecoveredByHand } from './outcomes.ts';
 
 /** The picture shows what a failover cost each guest. Its alt text says the same in words. */
 

@@ -4,7 +4,7 @@ import type { AlertCardContext } from '../subjects/subject.ts';
 
 /** Says for the title of an open failover where its guests are now, which may no longer be where HA started them. */
 
-export type PresentPlaces = Pick<AlertCardContext, 'orders' | 'nodeOfGuest' | 'handledBy'>;
+export type PresentPlaces = Pick<AlertCardContext, 'orders' | 'nodeOfGuest' | 'requests' | 'isRecoveryRefused'>;
 
 export interface PlacedGuest {
   readonly guest: GuestName;

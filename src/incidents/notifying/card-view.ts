@@ -8,9 +8,9 @@ import { withoutRefusedOffers } from '../../messages/offer-checks.ts';
 import { withClusterLabels } from '../across-clusters/shared-card.ts';
 import { withoutAdviceToUnlock } from '../backups/failed-backups.ts';
 import { findHandlingRequest, incidentOffers } from '../cards/buttons.ts';
-import { repeatsKeepButton, withCureFirst } from '../cards/cure-first.ts';
+import { withCureFirst, withoutKeepCommand } from '../cards/cure-first.ts';
 import { offersFromConfig } from '../cards/script-and-restart-buttons.ts';
-import { judgingNodeByItsGuests, withRecoveryAsStep } from '../failover/recovered-card.ts';
+import { isRecoveryRefused, judgingNodeByItsGuests, withRecoveryAsStep } from '../failover/recovered-card.ts';
 import type { IncidentMessagesParts } from '../parts.ts';
 import { type AlertRoute, clusterAlertRoutes } from '../routes.ts';
 import type { AlertCardContext } from '../subjects/subject.ts';
@@ -35,6 +35,7 @@ export function sceneOf(parts: IncidentMessagesParts, incident: Incident, known:
     nameOf,
     now: clock.now(),
     checkedForReceives: parts.checkedForReceives?.(cluster),
+    isRecoveryRefused: () => isRecoveryRefused(incident, parts.offerChecks?.judgeFor(cluster, incident.id)),
     nodeOfGuest: (vmid) => parts.marks?.(cluster, vmid)?.node,
     // Proxmox's list of guests is up to ten seconds behind.
     mayHaveLock: (vmid, lock, at) =>
@@ -80,7 +81,7 @@ export async function withOffers(
     actions.push({ ref: stored.ref, label: offer.label, style: offer.style, isInDetails: offer.isInDetails });
   }
   if (actions.length === 0) return { card, offers };
-  const lines = withoutAdviceToUnlock(card.lines, possible)?.filter((line) => !repeatsKeepButton(line, possible));
+  const lines = withoutAdviceToUnlock(card.lines, possible)?.flatMap((line) => withoutKeepCommand(line, possible));
   return { card: { ...card, lines, actions }, offers };
 }
 

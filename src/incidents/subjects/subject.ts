@@ -17,6 +17,8 @@ export interface AlertCardContext {
   readonly requests?: readonly RequestAtWork[];
   /** The one among them that has taken over the next step of this alert. */
   readonly handledBy?: RequestAtWork;
+  /** Whether a request for the guests of the alert's node would leave out all that are down. */
+  readonly isRecoveryRefused?: () => boolean;
   /** Returns the time of a guest's last successful backup in epoch seconds, or undefined if that is unknown. */
   readonly lastBackupAt?: (vmid: number) => number | undefined;
   readonly readOutcomes?: () => readonly Outcome[];
