@@ -38,6 +38,7 @@ const onLoopback = {
     'no-harm',
     'field-checks',
     'opened-details',
+    'card-shapes',
   ].map((name) => `test/support/setup/${name}.ts`),
   retry,
   expect: pollTimeout,

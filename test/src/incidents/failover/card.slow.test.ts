@@ -1,0 +1,90 @@
+import { expect, test } from 'vitest';
+import { DEMO_SITES } from '../../../../src/cli/demo-sites.ts';
+import { OPS, type World } from '../../../support/fakes/bot-world.ts';
+import { letTimePass } from '../../../support/fakes/small-site.ts';
+import { labels } from '../../../support/fakes/somebody.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { openUntidySite } from '../../../support/fakes/untidy-site.ts';
+import { closedCard } from '../../../support/platforms/closed-card.ts';
+
+/** The cards of the worst night, as they stand before anybody presses Details. */
+
+async function openDemoSite(): Promise<World> {
+  const site = DEMO_SITES.demo;
+  const simulator = { ...site.simulate('9.3'), speed: 0, systems: false };
+  const world = await openTestWorld({ ssh: true, automations: [], pve: '9.3', simulator });
+  site.prepare(world.simulator);
+  await letTimePass(world, 4, 2);
+  return world;
+}
+
+/** Lengths of time and times of day depend on how fast this machine is. */
+const withoutTimes = (text: string): string =>
+  text.replace(/up to \d+ (h|min)( \d+ (min|s))?/g, 'up to N $1').replace(/\d\d:\d\d(:\d\d)?/g, 'HH:MM');
+
+async function cardOfOutage(world: World, node: string): Promise<string> {
+  // Each round of checks decides on some buttons.
+  for (let round = 0; round < 6; round++) {
+    await world.bot.incidents.tick();
+    await world.settled();
+  }
+  const alerts = await world.store.incidents({ states: ['open'] });
+  const id = alerts.find(({ key }) => key === `node/${node}`)?.id;
+  const { posted } = (await world.store.message(`incident/${id}/slack:${OPS}`)) ?? {};
+  return withoutTimes(closedCard(world.slack.world.messages.find(({ ts }) => ts === posted?.message)!));
+}
+
+async function approveAndFinish(world: World): Promise<void> {
+  await expect.poll(async () => (await world.request()).state).toBe('waiting');
+  await world.nina.clicks('Approve');
+  const stateLater = async () => {
+    for (const clock of [world.tasks, world.clock]) clock.passes(3000);
+    world.simulator.haRound();
+    return (await world.request()).state;
+  };
+  await expect.poll(stateLater, { interval: 100, timeout: 120_000 }).toMatch(/done|failed/);
+  await letTimePass(world, 3);
+}
+
+test('the first alarm begins with the order to keep the node off, and has no green button', async () => {
+  const world = await openDemoSite();
+  await world.simulator.unplug('ovh2');
+  await letTimePass(world, 1.5, 0.25);
+  await expect(await cardOfOutage(world, 'ovh2')).toMatchFileSnapshot('golden/first-alarm.txt');
+  await letTimePass(world, 3, 0.5);
+  await expect(await cardOfOutage(world, 'ovh2')).toMatchFileSnapshot('golden/failover.txt');
+});
+
+test('once the node is back, the guest that is down is the one step, and guests that went home are no news', async () => {
+  const world = await openDemoSite();
+  await world.simulator.unplug('ovh1');
+  await letTimePass(world, 6, 0.5);
+  await world.oscar.says('recover ovh1');
+  await approveAndFinish(world);
+  await world.simulator.plug('ovh1');
+  await letTimePass(world, 4);
+  await expect(await cardOfOutage(world, 'ovh1')).toMatchFileSnapshot('golden/node-back.txt');
+
+  await world.oscar.says('node return ovh1');
+  await approveAndFinish(world);
+  console.log(await cardOfOutage(world, 'ovh1'));
+  const before = world.slack.world.messages.length;
+  await world.oscar.clicks('Start 201 on ovh1');
+  await approveAndFinish(world);
+  const later = world.slack.world.messages.slice(before).map(closedCard);
+  console.log(
+    later.join('\n'),
+    JSON.stringify((await world.store.incidents({})).find(({ key }) => key === 'node/ovh1')?.escalations),
+  );
+  expect(later.filter((text) => /NEW|run on ovh2/.test(text))).toEqual([]);
+}, 180_000);
+
+test('after a recovery, the counts match the rows, and no button would leave out every guest', async () => {
+  const world = await openUntidySite();
+  await world.simulator.unplug('pve2');
+  await letTimePass(world, 6);
+  await world.oscar.says('recover pve2');
+  await approveAndFinish(world);
+  await expect(await cardOfOutage(world, 'pve2')).toMatchFileSnapshot('golden/after-recovery.txt');
+  expect(world.slack.world.messages.flatMap(labels)).not.toContain('Start guests of pve2 elsewhere');
+}, 180_000);

@@ -1,0 +1,95 @@
+import { SqlStore } from '../../../adapters/store/sql-store.ts';
+import { ChatReceiver } from '../../../src/chat/receiver.ts';
+import type { Card } from '../../../src/core/chat/card.ts';
+import type { Danger } from '../../../src/core/plans/dangers.ts';
+import { cardTextAsString } from '../../../src/core/text/card-text.ts';
+import { withLinesFolded } from '../../../src/core/text/folded.ts';
+import { Outbox } from '../../../src/messages/outbox.ts';
+import { brokenRules, type ShapeRule } from '../oracles/card-shape.ts';
+
+/** Sees each card that a bot of this process posts or answers with, while its parts still say what they stand for. */
+
+export interface MisshapenCard {
+  /** An example is `alert node-lost` or `command node return`. */
+  readonly kind: string;
+  readonly rule: ShapeRule;
+  readonly text: string;
+}
+
+const commandsByRef = new Map<string, string>();
+const kindsById = new Map<string, string>();
+const dangersById = new Map<string, readonly Danger[]>();
+const commandNames = new Set<string>();
+const found = new Map<string, MisshapenCard>();
+
+/** Returns what was found since the last call, with one example for each kind and rule. */
+export function takeMisshapen(): MisshapenCard[] {
+  const all = [...found.values()];
+  found.clear();
+  return all;
+}
+
+const withoutType = (command: string): string => command.replace(/^(?:ct|vm) /, '');
+
+function commandIn(words: string): string | undefined {
+  const [first = '', second = ''] = words.match(/[a-z][a-z-]*/g) ?? [];
+  // Until somebody has typed a command, the first word has to tell them apart.
+  if (commandNames.size === 0) return first === 'ct' || first === 'vm' ? second : first;
+  const name = [`${first} ${second}`, first].find((one) => commandNames.has(one) || commandNames.has(`ct ${one}`));
+  return name && withoutType(name);
+}
+
+function check(card: Card, kind: string, dangers?: readonly Danger[]): void {
+  for (const rule of brokenRules(card, { commandOf: (ref) => commandsByRef.get(ref), commandIn, dangers })) {
+    const { title, lines = [], code = [], actions = [] } = withLinesFolded(card);
+    const buttons = actions.flatMap(({ label, isInDetails }) => (isInDetails ? [] : `[${label}]`)).join(' ');
+    found.set(`${kind} ${rule}`, {
+      kind,
+      rule,
+      text: [title, ...lines.map(cardTextAsString), ...code, buttons].join('\n'),
+    });
+  }
+}
+
+const { createRequest, saveIncident, saveOffers } = SqlStore.prototype;
+
+SqlStore.prototype.saveOffers = function (offers) {
+  for (const { ref, command } of offers) commandsByRef.set(ref, withoutType(command));
+  return saveOffers.call(this, offers);
+};
+
+SqlStore.prototype.saveIncident = function (incident) {
+  kindsById.set(incident.id, `alert ${incident.kind}`);
+  return saveIncident.call(this, incident);
+};
+
+SqlStore.prototype.createRequest = function (request) {
+  const { id, command, plan } = request.record;
+  kindsById.set(id, `command ${withoutType(command)}`);
+  dangersById.set(id, plan.risks);
+  return createRequest.call(this, request);
+};
+
+const { show } = Outbox.prototype;
+
+Outbox.prototype.show = function (key, place, card, reply) {
+  const [family = '', id = ''] = key.split('/');
+  // What an earlier release has stored is drawn whole, in the shape that it had.
+  const isOfEarlierRelease = ['card', 'incident'].includes(family) && !kindsById.has(id);
+  const isPlan = card.decision?.stage === 'waiting';
+  if (!isOfEarlierRelease) check(card, kindsById.get(id) ?? family, isPlan ? dangersById.get(id) : undefined);
+  return show.call(this, key, place, card, reply);
+};
+
+const { command } = ChatReceiver.prototype;
+
+ChatReceiver.prototype.command = function (ask) {
+  if (commandNames.size === 0) for (const { name } of this.menu) commandNames.add(name);
+  const kind = `command ${commandIn('text' in ask.input ? ask.input.text : ask.input.command) ?? 'that is unknown'}`;
+  const reply: typeof ask.reply = (card, key) => {
+    // A card with a key comes from the outbox.
+    if (key === undefined) check(card, kind);
+    return ask.reply(card, key);
+  };
+  return command.call(this, { ...ask, reply });
+};

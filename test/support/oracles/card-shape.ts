@@ -1,0 +1,83 @@
+import { adviceOf } from '../../../src/core/alerts/advice.ts';
+import type { Card, CardText, CardTextPart } from '../../../src/core/chat/card.ts';
+import { type Danger, rankOf } from '../../../src/core/plans/dangers.ts';
+import { cardTextAsString, cardTextParts, isCommandPart } from '../../../src/core/text/card-text.ts';
+import { withLinesFolded } from '../../../src/core/text/folded.ts';
+import { isQuote } from '../../../src/core/text/parts.ts';
+import { withTableDetails } from '../../../src/core/text/table.ts';
+import { cardWithPrefix } from '../../../src/messages/command-prefix.ts';
+
+/** A red or yellow card has one shape. These rules count what stands on it with Details closed, and never its words. */
+
+export type ShapeRule = 'steps' | 'commands' | 'green' | 'buttons' | 'shell' | 'repeats' | 'folded-danger';
+
+export interface CardSurroundings {
+  /** The command behind a button that is an offer, without `ct` or `vm`. */
+  readonly commandOf: (ref: string) => string | undefined;
+  /** The command with which these words begin, without `ct` or `vm`. */
+  readonly commandIn: (words: string) => string | undefined;
+  readonly dangers?: readonly Danger[];
+}
+
+export function brokenRules(written: Card, { commandOf, commandIn, dangers = [] }: CardSurroundings): ShapeRule[] {
+  if (written.tone !== 'bad' && written.tone !== 'warning') return [];
+  const { lines = [], details = [], code = [], actions = [], table } = withTableDetails(withLinesFolded(written));
+  const ownParts = lines.flatMap(cardTextParts).filter((part) => !isQuote(part));
+  const inSight = actions.filter(({ isInDetails }) => !isInDetails);
+  const kindsOfButtons = inSight.flatMap(({ ref }) => commandOf(ref) ?? []);
+  const greens = cardWithPrefix({ ...written, lines: [] }, '/').actions?.filter(({ style }) => style === 'primary');
+  const shellLines = [...ownParts.map(wordsOf), ...code].filter((words) => SHELL_LINE.test(words));
+  const prose = ownParts.filter((part) => typeof part === 'string' || !('isCode' in part)).map(wordsOf);
+  const rows = (table?.rows ?? []).map((row) => row.slice(1).join(' '));
+  const isAmong = (all: readonly CardText[], { says }: Danger) =>
+    all.some((line) => cardTextAsString(line).includes(cardTextAsString(says)));
+
+  const verdicts: Record<ShapeRule, boolean> = {
+    steps: lines.reduce((count: number, line) => count + stepsIn(line), 0) > 1,
+    commands: new Set(ownParts.flatMap((part) => commandsIn(part, commandIn))).size > 1,
+    green: (greens?.length ?? 0) > 1,
+    buttons: new Set(kindsOfButtons.filter((command) => !command.startsWith('alert '))).size > 2,
+    shell: shellLines.length > 1 || prose.some((words) => CHAIN.test(words)),
+    repeats: hasRepeats([...lines, ...rows].map(withoutGuestsAndFigures)),
+    'folded-danger': dangers.some((one) => rankOf(one) !== 'note' && isAmong(details, one) && !isAmong(lines, one)),
+  };
+  return (Object.keys(verdicts) as ShapeRule[]).filter((rule) => verdicts[rule]);
+}
+
+const wordsOf = (part: CardTextPart): string => cardTextAsString([part]);
+
+/** Stored plans and notes have the label of a step only as words. */
+function stepsIn(line: CardText): number {
+  const own = cardTextParts(line).filter((part) => !isQuote(part) && !adviceOf([part]));
+  const inWords = cardTextAsString(own).match(/(?:^|[.:] )(?:Next|Then)(?: for [^:]+)?: /g) ?? [];
+  return inWords.length + (adviceOf(line) ? 1 : 0);
+}
+
+function commandsIn(part: CardTextPart, commandIn: CardSurroundings['commandIn']): string[] {
+  const typed = isCommandPart(part) ? [part.command] : wordsOf(part).split('{root}').slice(1);
+  return typed.flatMap((words) => commandIn(words) ?? []);
+}
+
+const PROGRAM = `(?:${'pct qm qmrestore pvecm pvenode pvesh pvesm pvesr pveum ha-manager zfs zpool ceph lvs lvremove proxmox-backup-manager systemctl journalctl smartctl grep'.replaceAll(' ', '|')})`;
+/** A block counts once, however many lines it has. */
+const SHELL_LINE = new RegExp(`(?:^|: |&& |\\|\\| |; )${PROGRAM} [a-z$/-]`, 'm');
+const CHAIN = new RegExp(`(?:&&|\\|\\|) ${PROGRAM} `);
+
+/** Short lines may be alike, as the rows of a list are. */
+const LONG_LINE = 60;
+
+function withoutGuestsAndFigures(line: CardText): string {
+  const parts = cardTextParts(line).map((part) =>
+    typeof part !== 'string' && ('at' in part || ('vmids' in part && !isCommandPart(part))) ? '0' : wordsOf(part),
+  );
+  return parts
+    .join('')
+    .replace(/\b\d{3,9} [\w.-]+/g, '0')
+    .replace(/\d[\d.:]*(?: (?:s|min|h|days?|%|[KMGT]iB)\b)?/g, '0')
+    .replace(/0(?:,? (?:and )?0)+/g, '0');
+}
+
+function hasRepeats(lines: readonly string[]): boolean {
+  const long = lines.filter((line) => line.length >= LONG_LINE);
+  return new Set(long).size < long.length;
+}
