@@ -10,8 +10,8 @@ import { closedCard } from '../../../support/platforms/closed-card.ts';
 /** The cards of the worst night, as they stand before anybody presses Details. */
 
 async function openDemoSite(): Promise<World> {
-  const site = DEMO_SITES.demo;
-  const simulator = { ...site.simulate('9.3'), speed: 0, systems: false };
+  const site = DEMO_SITES['four-nodes'];
+  const simulator = { ...site.simulate('9.3'), speed: 0, systems: false, github: true };
   const world = await openTestWorld({ ssh: true, automations: [], pve: '9.3', simulator });
   site.prepare(world.simulator);
   await letTimePass(world, 4, 2);
@@ -20,7 +20,7 @@ async function openDemoSite(): Promise<World> {
 
 /** Lengths of time and times of day depend on how fast this machine is. */
 const withoutTimes = (text: string): string =>
-  text.replace(/up to \d+ (h|min)( \d+ (min|s))?/g, 'up to N $1').replace(/\d\d:\d\d(:\d\d)?/g, 'HH:MM');
+  text.replace(/up to \d+ (h|min)( \d+ (min|s))?/g, 'up to N $1').replace(/(\w{3} )?\d\d:\d\d(:\d\d)?/g, 'HH:MM');
 
 async function cardOfOutage(world: World, node: string): Promise<string> {
   // Each round of checks decides on some buttons.
@@ -38,16 +38,18 @@ async function approveAndFinish(world: World): Promise<void> {
   await expect.poll(async () => (await world.request()).state).toBe('waiting');
   await world.nina.clicks('Approve');
   const stateLater = async () => {
-    for (const clock of [world.tasks, world.clock]) clock.passes(3000);
+    for (const clock of [world.tasks, world.clock]) clock.passes(10_000);
     world.simulator.haRound();
+    world.simulator.replicationRound();
     return (await world.request()).state;
   };
-  await expect.poll(stateLater, { interval: 100, timeout: 120_000 }).toMatch(/done|failed/);
+  await expect.poll(stateLater, { interval: 200, timeout: 90_000 }).toMatch(/done|failed/);
   await letTimePass(world, 3);
 }
 
 test('the first alarm begins with the order to keep the node off, and has no green button', async () => {
-  const world = await openDemoSite();
+  const world = await openTestWorld({ watch: true, automations: [], simulator: { speed: 0 } });
+  await letTimePass(world, 4, 2);
   await world.simulator.unplug('ovh2');
   await letTimePass(world, 1.5, 0.25);
   await expect(await cardOfOutage(world, 'ovh2')).toMatchFileSnapshot('golden/first-alarm.txt');
