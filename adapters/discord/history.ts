@@ -62,7 +62,7 @@ function readCard({ components = [], content, embeds: [embed], id }: APIMessage,
   const stepsDone = PROGRESS_BAR.exec(embed?.description ?? content)?.[1];
   // Without Embed Links a card is text, which has no colour and ends with its footer in small print.
   const footer = embed?.footer?.text ?? /-# (.*)$/.exec(content)?.[1]?.replaceAll('\\', '') ?? '';
-  // The title of such a card, and of one that calls approvers, follows the mentions.
+  // The title of such a card, and of one that mentions people, follows the mentions.
   const [heading = ''] = content.slice(leadingMentions(content).length).trim().split('\n');
   return {
     posted: toPosted(place, { id }),

@@ -5,13 +5,7 @@ import type { DiscordApi } from './api.ts';
 import { EMPTY_MESSAGE, MISSING_PERMISSIONS, THREAD_ARCHIVED } from './error-codes.ts';
 import { discordErrorCode, isTransient, isUnexplainedRefusal } from './errors.ts';
 import { footerMarkOf, nonceOf } from './message-ids.ts';
-import {
-  type DiscordMessageBody,
-  leadingMentions,
-  notificationText,
-  renderEmbedMessage,
-  renderTextMessage,
-} from './render.ts';
+import { type DiscordMessageBody, leadingMentions, renderEmbedMessage, renderTextMessage } from './render.ts';
 
 /** Creates and edits the message of a card, with less on it where the bot lacks a permission. */
 
@@ -60,10 +54,10 @@ async function editAsEmbedOrText(edit: Send, card: Card, mark?: string): Promise
     return undefined;
   });
   if (!message?.embeds.length) return await edit(renderTextMessage(card, mark));
-  // Beside its mentions, the message may still have an earlier title, or the card as text.
+  // Beside its mentions, the message may still have an earlier title, or the card as text. The embed has the title now.
   // A request that no longer calls anybody does not keep the call above its result.
   const hasStoppedCalling = card.decision !== undefined && !card.mentions?.length;
-  const content = hasStoppedCalling ? '' : notificationText(leadingMentions(message.content), card);
+  const content = withEmbed.content ?? (hasStoppedCalling ? '' : leadingMentions(message.content));
   if (content === message.content) return message;
   return await edit({ ...withEmbed, content });
 }

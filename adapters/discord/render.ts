@@ -115,12 +115,14 @@ interface Button {
 export function renderEmbedMessage(whole: Card, mark?: string): DiscordMessageBody {
   const card = withPointerIfCut(whole, EMBED_DESCRIPTION_MAX);
   const mentions = renderMentions(card);
-  // The embed of a call goes on where the text above it ends, so that the buttons stay on a phone's first screen.
-  const isBegun = card.call !== undefined && mentions.content !== undefined;
+  // The embed goes on where the text above it ends, so that the buttons stay on a phone's first screen.
+  const isBegun = mentions.content !== undefined;
   const lines = card.lines?.filter((line) => !isBegun || cardTextAsString(line) !== warningOfCall(card));
   const description = renderSectionsWithin(cardSections({ ...card, lines }), EMBED_DESCRIPTION_MAX);
   const footer = renderFooter(card.footer, mark);
-  const embed: APIEmbed = { ...(!isBegun && { title: renderTitle(card) }), color: COLOURS[card.tone] };
+  // Discord refuses an embed without any text.
+  const hasTitle = !isBegun || !(description || footer);
+  const embed: APIEmbed = { ...(hasTitle && { title: renderTitle(card) }), color: COLOURS[card.tone] };
   if (description) embed.description = description;
   if (footer) embed.footer = { text: footer };
   return {
@@ -174,8 +176,8 @@ const renderTitle = ({ title }: Card): string => escapeForDiscordWithin(title, E
 export const leadingMentions = (content: string): string => /^(<@&?\d+> ?)*/.exec(content)?.[0].trimEnd() ?? '';
 
 /** Where a message has text beside its embed, a push notification shows only that text. So mentions come with the title. */
-export const notificationText = (mentions: string, card: Card): string =>
-  mentions && `${mentions} ${renderTitle(card)}\n${escapeForDiscord(warningOfCall(card))}`.trim();
+const notificationText = (mentions: string, card: Card): string =>
+  `${mentions} ${renderTitle(card)}\n${escapeForDiscord(warningOfCall(card))}`.trim();
 
 const warningOfCall = (card: Card): string =>
   truncate(cardTextAsString((card.call && worstDangerOn(card)) ?? ''), WARNING_MAX);

@@ -53,7 +53,7 @@ export function createPageConversation(
       const markAnswered = () => {
         if (messages.find(echo.id)?.pending) messages.edit(echo.id, { pending: false });
       };
-      const reply = replyTo(addCard, actor, place, markAnswered);
+      const reply = replyTo(addCard, messages, actor, place, markAnswered);
       void replyOnCrash(listener().command({ delivery: id, actor, place, input, reply }), reply, id).finally(
         markAnswered,
       );
@@ -62,7 +62,7 @@ export function createPageConversation(
       if (!isFirstDelivery(id)) return;
       const thread = message === undefined ? undefined : messages.find(message)?.thread;
       const place = placeOf(channel, thread);
-      const reply = replyTo(addCard, actor, place, () => undefined);
+      const reply = replyTo(addCard, messages, actor, place, () => undefined);
       const click = { delivery: id, actor, place, ref, answers, reply };
       void replyOnCrash(listener().click(click), reply, id);
     },
@@ -105,14 +105,23 @@ function createCardAdder(messages: PageMessages, renderCard: RenderCard): AddCar
   };
 }
 
-function replyTo(addCard: AddCard, actor: Actor, place: ChatPlace, markAnswered: () => void): Reply {
+function replyTo(
+  addCard: AddCard,
+  messages: PageMessages,
+  actor: Actor,
+  place: ChatPlace,
+  markAnswered: () => void,
+): Reply {
+  let passingNote: string | undefined;
   return async (card, key) => {
     markAnswered();
+    if (passingNote) messages.edit(passingNote, { card: undefined, isRemoved: true });
+    passingNote = undefined;
     const name = key ?? randomUUID();
-    // A private answer has its own keys per person: the same key may also name a message of the channel.
     if (!card.private) return addCard(place, card, name);
-    // A note that the answer follows stays on the page, so it gets no spinner.
-    addCard(place, card.isPassing ? { ...card, tone: 'plain' } : card, `${actor.id} ${name}`, actor.id);
+    // A private answer has its own keys per person: the same key may also name a message of the channel.
+    const { message } = addCard(place, card, `${actor.id} ${name}`, actor.id);
+    if (card.isPassing) passingNote = message;
     return undefined;
   };
 }

@@ -24,6 +24,8 @@ export interface PageMessage {
   /** True while a command has no answer yet. */
   readonly pending?: boolean;
   readonly edited?: boolean;
+  /** The page no longer shows it. */
+  readonly isRemoved?: true;
 }
 
 export type NewPageMessage = Omit<PageMessage, 'id' | 'order' | 'version' | 'at' | 'edited'>;
@@ -36,7 +38,7 @@ export interface PageMessages {
   add(message: NewPageMessage, key?: string): Pick<PageMessage, 'id' | 'channel' | 'thread'>;
   find(id: string): PageMessage | undefined;
   /** Returns false when there is no such message (any more). */
-  edit(id: string, change: Partial<Pick<PageMessage, 'card' | 'pending'>>): boolean;
+  edit(id: string, change: Partial<Pick<PageMessage, 'card' | 'pending' | 'isRemoved'>>): boolean;
   /** Returns the messages that this person may see and that changed after `version`, oldest change first. */
   since(person: string, version: number): readonly PageMessage[];
   /** Calls the listener with every new or changed message. Returns a function that unsubscribes it. */

@@ -22,6 +22,12 @@ export async function readRequestsAtWork(parts: Parts, cluster: string): Promise
   return [...running, ...done].map((request) => ({ ...request, replaces: commands?.get(request.command)?.replaces }));
 }
 
+/** These do nothing yet, but show that somebody has seen the alert. */
+export async function readWaitingRequests({ store, commands }: Parts, cluster: string): Promise<RequestAtWork[]> {
+  const waiting = await store.requests({ cluster, states: ['waiting'] });
+  return waiting.map((request) => ({ ...request, replaces: commands?.get(request.command)?.replaces }));
+}
+
 /** Returns the request that does all that the button would ask for. */
 export function findRequestDoing(
   { command, options, parts = [] }: Pick<CommandOffer, 'command' | 'options' | 'parts'>,

@@ -1,6 +1,11 @@
+import { worded } from '../core/alerts/advice.ts';
 import type { Incident } from '../core/alerts/incident.ts';
+import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { ClusterMemories } from '../core/cluster/last-seen.ts';
-import { findSpares, recoverOnSpareOffer, type SpareMemory } from '../core/recovery/lost-cluster.ts';
+import { findSpares, lostClusterOf, recoverOnSpareOffer, type SpareMemory } from '../core/recovery/lost-cluster.ts';
+import type { Store } from '../core/store/store.ts';
+import { cardText } from '../core/text/card-text.ts';
+import { bold, joinText } from '../core/text/parts.ts';
 
 /** The alert about a cluster that does not answer offers its spares. They are looked up as the card is drawn. */
 
@@ -38,4 +43,51 @@ function hasGuestsToRecover(cluster: string, spares: readonly string[], { lastSe
   const running = spares.flatMap(guestsOf).filter(({ status }) => status === 'running');
   const back = new Set(running.map(({ vmid, name }) => `${vmid} ${name}`));
   return guestsOf(cluster).some(({ vmid, name, wasRunning }) => wasRunning !== false && !back.has(`${vmid} ${name}`));
+}
+
+export interface SpareRecovery {
+  readonly request: string;
+  /** The nodes that still have the guests, and would boot them. */
+  readonly nodes: readonly string[];
+}
+
+/** A request that has failed counts if one of its guests has arrived. */
+export async function readSpareRecoveries(
+  { store, lastSeen }: { readonly store: Pick<Store, 'requests'> } & Memory,
+  alerts: readonly Incident[],
+): Promise<SpareRecovery[]> {
+  const alert = alerts.find(({ kind, state }) => kind === 'cluster-blind' && state === 'open');
+  if (!alert) return [];
+  const commands = ['recover', 'ct recover', 'vm recover'];
+  const requests = await store.requests({
+    commands,
+    states: ['running', 'done', 'failed'],
+    since: alert.openedAt - ASKED_EARLIER_MS,
+  });
+  return requests.flatMap(({ id, cluster, plan, state }) => {
+    const lost = lostClusterOf(plan);
+    const hasArrived = lastSeen?.(cluster)?.guests.some(({ vmid }) => plan.guests?.some((one) => one.vmid === vmid));
+    const counts = lost?.cluster === alert.cluster && (state !== 'failed' || hasArrived);
+    return counts ? { request: id, nodes: lost.nodes } : [];
+  });
+}
+
+/** Somebody who has seen a host die may ask before its alert opens. */
+const ASKED_EARLIER_MS = toMs(10 * MINUTE);
+
+/** Once its guests run on a spare, switching the host on would do harm, so this replaces the advice to look after its power. */
+export function withOrderAfterRecovery(incident: Incident, recoveries: readonly SpareRecovery[] = []): Incident {
+  if (incident.kind !== 'cluster-blind' || incident.state !== 'open' || recoveries.length === 0) return incident;
+  const nodes = [...new Set(recoveries.flatMap((one) => one.nodes))].join(', ');
+  const links = recoveries.map(({ request }) => ({ says: `request ${request}`, to: { request } }));
+  const order = [
+    cardText`${bold(`Start ${nodes} only with the guests’ network unplugged.`)} Guests were restored on a spare, and would run twice.`,
+    cardText`Root’s line that keeps them from booting is in the result of ${joinText(links, ' and ')}.`,
+  ];
+  const says = `leave ${nodes} off until you can start it that way and type that line.`;
+  const news = incident.news.map((one) => {
+    if (one.advice?.id !== 'reach-cluster') return one;
+    return { ...one, ...worded(one.title, [...order, ...one.lines], { ...one.advice, id: 'boot-unplugged', says }) };
+  });
+  return { ...incident, news };
 }

@@ -4,6 +4,7 @@ import type { ByHand } from '../core/commands/by-hand.ts';
 import { type CardWithOffers, type Command, shownCommandName } from '../core/commands/command.ts';
 import type { SetupObstacle } from '../core/site/init-steps.ts';
 import { cardText, cardTextParts, commandText, isCommandPart } from '../core/text/card-text.ts';
+import { codeBlock, inDetails, rootLinesOfStep, withLinesFolded } from '../core/text/folded.ts';
 import { capitalize } from '../core/text/format.ts';
 import { joinText } from '../core/text/parts.ts';
 import { initAdvice } from './setup-obstacles.ts';
@@ -75,17 +76,35 @@ export function fitCardToSetup<C extends CardWithOffers>(
   const hints = card.hints?.filter((hint) => !cardTextParts(hint).filter(isCommandPart).some(blockOf));
   if (blocked.length === 0) return { ...card, hints };
 
-  const ways = blocked.flatMap(({ byHand }) => byHand ?? []);
+  // What stood in Details has its way by hand there.
+  const inSight = commandsOnCard(withoutFolded(card), commands);
+  const { shown = [], folded = [] } = Object.groupBy(blocked, ({ command }) =>
+    inSight.includes(command) ? 'shown' : 'folded',
+  );
+  const ways = shown.flatMap(({ byHand }) => byHand ?? []);
+  const otherWays = folded.flatMap(({ byHand }) => byHand ?? []);
   const shownParts = new Set(fitted.flat());
   const inProxmox = ways.filter((way) => 'inProxmox' in way).map(describeByHand);
   lines.push(...new Set(inProxmox.filter((step) => !shownParts.has(step)).map((step) => `By hand: ${step}`)));
   const allowable = blocked.filter(({ obstacle }) => !obstacle.isOfCluster);
   if (allowable.length > 0) lines.push(howToAllow(allowable));
+  // Where root's lines are the only way to take the next step, they stand on the card, and other ways by hand in Details.
+  const rootLines = allowable.length > 0 ? rootLinesOfStep(card.lines ?? []) : [];
   const blocks = ways.flatMap(blockToType);
+  const foldedBlocks = [...(rootLines.length > 0 ? blocks : []), ...otherWays.flatMap(blockToType)];
+  lines.push(...[...new Set(foldedBlocks)].map((block) => codeBlock(block)));
+  lines.push(
+    ...otherWays.filter((way) => 'inProxmox' in way).map((way) => inDetails(`By hand: ${describeByHand(way)}`)),
+  );
   const ownCode = card.code?.filter((own) => !blocks.some((block) => block.endsWith(`\n${own}`))) ?? [];
-  const code = [...new Set([...ownCode, ...blocks])];
+  const code = rootLines.length > 0 ? [...ownCode, ...rootLines] : [...new Set([...ownCode, ...blocks])];
   return { ...card, lines, offers, hints, code: code.length > 0 ? code : undefined };
 }
+
+const withoutFolded = (card: CardWithOffers): CardWithOffers => ({
+  ...withLinesFolded(card),
+  offers: card.offers?.filter(({ isInDetails }) => !isInDetails),
+});
 
 const partsOf = (offer: CommandOffer): readonly CommandOffer[] => (offer.parts?.length ? offer.parts : [offer]);
 

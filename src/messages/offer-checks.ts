@@ -9,7 +9,8 @@ import type { CardWithOffers, ChangeCommand, Command } from '../core/commands/co
 import { Failed, type PlainFailure, plainFailure } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
 import { cardText, cardTextParts, isCommandPart } from '../core/text/card-text.ts';
-import { quoted } from '../core/text/parts.ts';
+import { inDetails } from '../core/text/folded.ts';
+import { isKeepOffOrder, quoted } from '../core/text/parts.ts';
 import { within } from '../core/waiting/within.ts';
 import type { ClusterSetups } from './cluster-setups.ts';
 
@@ -195,10 +196,12 @@ export function withoutRefusedOffers<C extends CardWithOffers>(card: C, judge: J
   const reword = (line: CardText): CardText[] => {
     if (typeof line === 'string') return [line];
     const parts: CardTextPart[] = [];
+    let isRefused = false;
     for (const part of line) {
       const refusal = isCommandPart(part) && refusals.get(keyOf(part));
       if (!refusal) parts.push(part);
       if (!refusal || (isCommandPart(part) && part.isAside)) continue;
+      isRefused = true;
       unsaid.delete(inOneLine(refusal));
       // A step that leads up to a refused command gives way to its remedy.
       if (refusal.remedy && adviceOf(line) && part === line.findLast(Boolean))
@@ -208,7 +211,8 @@ export function withoutRefusedOffers<C extends CardWithOffers>(card: C, judge: J
         ];
       parts.push(quoted(`${refusal.subject} (not possible now: ${refusal.reason})`));
     }
-    return [parts];
+    // A side remark is no use without its command, so it goes to Details with the reason, as a button does.
+    return [isRefused && !adviceOf(line) && !isKeepOffOrder(line) ? inDetails(parts) : parts];
   };
   return {
     ...card,

@@ -97,6 +97,10 @@ export function createStream(context) {
       notResentIds.delete(message.id);
       const old = shown.get(message.id);
       if (old && old.message.version >= message.version) return false;
+      if (message.isRemoved) {
+        drop(message.id);
+        return false;
+      }
       const thread = old?.thread ?? drawThread();
       const entry = { message, thread, element: draw(message, thread) };
       shown.set(message.id, entry);

@@ -47,10 +47,12 @@ export async function whileOpening<T>(
 const openingCard = (name: string, whySlow = 'That can take a while.'): Card => ({
   title: `Opening ${name}`,
   tone: 'busy',
-  lines: [whySlow, 'Nothing is changed. The answer follows here.'],
+  lines: [whySlow, 'Nothing is changed.'],
+  isPassing: true,
 });
 
 const stillOpeningCard = (name: string, seconds: number, done: string): Card => ({
   title: `Still opening ${name}: ${formatDuration(seconds)} so far${done}`,
   tone: 'busy',
+  isPassing: true,
 });

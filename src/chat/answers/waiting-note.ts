@@ -29,9 +29,9 @@ export async function withWaitingNote<T>(
   }
 }
 
+/** Slack cannot take a private message away, so the note promises nothing that would outlive the answer. */
 const waitingNote = (names: readonly string[]): Card => ({
   title: `Waiting for ${listAtMost(names, MOST_NAMED)}…`,
   tone: 'busy',
-  lines: ['The answer follows here.'],
   isPassing: true,
 });

@@ -80,3 +80,6 @@ export const vmidsIn = (text: CardText): number[] =>
   cardTextParts(text).flatMap((part) =>
     typeof part !== 'string' && 'vmids' in part && part.vmids !== 'unknown' ? part.vmids : [],
   );
+
+export const isKeepOffOrder = (text: CardText): boolean =>
+  cardTextParts(text).some((part) => typeof part !== 'string' && 'staysOff' in part);

@@ -193,10 +193,17 @@ function replicationOffers(open: readonly News[]): readonly CommandOffer[] {
   const adviceByJob = new Map(open.flatMap(({ jobId, advice }) => (jobId ? [[jobId, advice?.id] as const] : [])));
   // Asking for a run only makes a job due, which cannot help one that waits for another or for its scheduler.
   const idleJobs = [...adviceByJob].filter(([, id]) => id !== 'check-running-job' && id !== 'check-scheduler');
-  return idleJobs.slice(0, MAX_BUTTONS).map(([job, advice]) => {
+  return idleJobs.slice(0, MAX_BUTTONS).map(([job, advice]): CommandOffer => {
     // Without a common snapshot, another run would only fail again.
     const verb = advice === 'renew-replication' ? 'Renew' : 'Run';
     const command = `replication ${verb.toLowerCase()}`;
-    return { label: `${verb} replication ${job}`, style: 'primary', command, options: { job } };
+    // Proxmox runs each job again by itself, and buttons for three of many would not be the next step.
+    const isOneOfMany = verb === 'Run' && idleJobs.length > MAX_BUTTONS;
+    return {
+      label: `${verb} replication ${job}`,
+      command,
+      options: { job },
+      ...(isOneOfMany ? { isInDetails: true } : { style: 'primary' }),
+    };
   });
 }

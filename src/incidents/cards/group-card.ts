@@ -9,9 +9,11 @@ import { asText } from '../../core/basics/json.ts';
 import type { Card, CardText, Table } from '../../core/chat/card.ts';
 import { withoutProxmoxLinks } from '../../core/chat/proxmox-links.ts';
 import { describeSubject } from '../../core/cluster/hung-reads.ts';
-import { cardTextAsString } from '../../core/text/card-text.ts';
+import { cardText, cardTextAsString } from '../../core/text/card-text.ts';
 import { listFirstNames } from '../../core/text/format.ts';
-import { vmidAndName } from '../../core/text/parts.ts';
+import { quoted, vmidAndName } from '../../core/text/parts.ts';
+import { namesOfGuests } from '../../core/text/stated.ts';
+import { tableLines } from '../../core/text/table.ts';
 import { causeOfError } from '../../monitoring/detectors/backups/missed-guests.ts';
 import { ENDING_LABELS, incidentEnding } from '../grouping/ending.ts';
 import { isSystemNews } from '../grouping/system-groups.ts';
@@ -22,13 +24,14 @@ import { shellBlock, titleOf } from '../news-text.ts';
 
 /** The table names this many members and counts the rest. */
 const MAX_ROWS = 40;
+const MAX_ERRORS = 4;
 /** Of steps that are the same action on different things, this many are shown. */
 const MAX_STEPS_ALIKE = 3;
 
 export function groupCard(
   { state }: Pick<Incident, 'state'>,
   members: readonly News[],
-): Pick<Card, 'title' | 'lines' | 'table' | 'code'> {
+): Pick<Card, 'title' | 'lines' | 'table' | 'code' | 'details'> {
   const open = members
     .filter(({ phase }) => phase !== 'ends')
     .toSorted((a, b) => Number(isRootCause(b)) - Number(isRootCause(a)));
@@ -43,9 +46,48 @@ export function groupCard(
 
   const steps = nextSteps(open);
   const reasons = sharedError ? [sharedError] : commonReasonLines(openRows.map(([, reason]) => reason));
-  const lines = [...reasons, ...steps.lines];
   const okAgainCount = ended.filter(({ unseen }) => !unseen).length;
+  if (open.length > 1 && open.every(({ kind }) => kind === 'replication-failed')) {
+    const errors = replicationErrors(open);
+    const rows = openRows.map(([name, reason, ...copy]) => [
+      name,
+      errors.quoted.includes(reason) ? 'failed' : reason,
+      ...copy,
+    ]);
+    const jobs = membersTable([...rows, ...endedRows]);
+    const lines = [...errors.lines, ...oldestCopyLines(open), ...steps.lines];
+    return {
+      title: openTitle(open, okAgainCount),
+      lines,
+      details: tableLines(jobs, jobs.rows.length),
+      code: steps.code,
+    };
+  }
+  const lines = [...reasons, ...steps.lines];
   return { title: openTitle(open, okAgainCount), lines, table, code: steps.code };
+}
+
+/** Each error is quoted once, with the guests that have it. Details has every job, with the time of its copy. */
+function replicationErrors(open: readonly News[]): { lines: CardText[]; quoted: string[] } {
+  const byError = [...Map.groupBy(open, (news) => causeOfError(shortReason(news))).values()];
+  const namesOf = (some: readonly News[]) =>
+    namesOfGuests([...new Map(some.flatMap(guestsWithProblem).map((one) => [one.vmid, one])).values()]);
+  const shown = byError.slice(0, MAX_ERRORS).map((alike) => ({ alike, error: alike.map(shortReason)[0] ?? '' }));
+  const lines = shown.map(({ alike, error }) => {
+    const targets = [...new Set(alike.flatMap(({ to }) => to ?? []))].join(', ');
+    return cardText`${namesOf(alike)}${targets && ` to ${targets}`}: ${quoted(error)}`;
+  });
+  const others = byError.slice(MAX_ERRORS).flat();
+  if (others.length > 0) lines.push(cardText`With other errors: ${namesOf(others)}`);
+  return { lines, quoted: shown.map(({ error }) => error) };
+}
+
+/** A failover would lose all that is newer than a guest's copy, so the worst case is named. */
+function oldestCopyLines(open: readonly News[]): string[] {
+  const [oldest] = open.toSorted((a, b) => (a.facts?.lastSync ?? 0) - (b.facts?.lastSync ?? 0));
+  if (!oldest) return [];
+  if (!oldest.facts?.copyTime) return [`The time of the copy is not known for ${rowName(oldest)}.`];
+  return [`The oldest copy is that of ${describeNewsSubject(oldest)}, from ${oldest.facts.copyTime}.`];
 }
 
 /** A cause that all rows have stands once, above the table. */

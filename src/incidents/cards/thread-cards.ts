@@ -7,7 +7,7 @@ import type { Card } from '../../core/chat/card.ts';
 import { canonicalJson } from '../../core/plans/plan.ts';
 import { cardTextAsString } from '../../core/text/card-text.ts';
 import { isReversalInOutage, splitOffRecovery, subjectInOutage } from '../failover/thread.ts';
-import { newsHeadline } from '../grouping/ending.ts';
+import { ENDING_LABELS, newsHeadline } from '../grouping/ending.ts';
 import { isNetworkFault } from '../grouping/system-groups.ts';
 import { groupOfKind } from '../kinds.ts';
 import { isAboutLinks } from '../muting/mutes.ts';
@@ -62,8 +62,10 @@ function isSaidAgain({ news: history }: Incident, news: News): boolean {
 
 export function threadLineCard(incident: Incident, line: Omit<AdviceLine, 'print'>, scene: AlertCardContext): Card {
   const lines = currentThreadLines(incident, line, scene);
+  // This end names only what is over, since the same words also follow “No longer seen”.
+  const isProvenEndOfTwins = incident.kind === 'guest-twin-runs' && line.phase === 'ends' && !line.unseen;
   return {
-    title: newsHeadline(line),
+    title: isProvenEndOfTwins ? `${ENDING_LABELS.resolved}: ${newsHeadline(line)}` : newsHeadline(line),
     tone: threadLineTone(line),
     lines: lines.length > 0 ? lines : undefined,
     threadName: alertThreadName(incident),

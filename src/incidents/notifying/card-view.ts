@@ -25,7 +25,7 @@ export interface CardView {
   readonly route: AlertRoute;
 }
 
-type ClusterScene = Pick<AlertCardContext, 'zone' | 'orders' | 'outage' | 'requests'>;
+type ClusterScene = Pick<AlertCardContext, 'zone' | 'orders' | 'outage' | 'requests' | 'spareRecoveries'>;
 
 export function sceneOf(parts: IncidentMessagesParts, incident: Incident, known: ClusterScene): AlertCardContext {
   const { clock, nameOf, lastGood } = parts;

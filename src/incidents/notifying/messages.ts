@@ -19,7 +19,7 @@ import { findOpenOutage, maySeemToEnd } from '../open-outages.ts';
 import { mayNameClusterAt, withOtherClusterNamed } from '../other-cluster.ts';
 import type { IncidentMessagesParts } from '../parts.ts';
 import { routeQuietUntil } from '../quiet-hours.ts';
-import { readRequestsAtWork } from '../requests-at-work.ts';
+import { readRequestsAtWork, readWaitingRequests } from '../requests-at-work.ts';
 import {
   type AlertRoute,
   clusterAlertRoutes,
@@ -29,13 +29,13 @@ import {
   routesForIncident,
   withRouteMentions,
 } from '../routes.ts';
-import { withSpareOffers } from '../spare-offers.ts';
+import { readSpareRecoveries, withSpareOffers } from '../spare-offers.ts';
 import type { AlertCardContext } from '../subjects/subject.ts';
 import { alertToPost, visibleNews } from '../visible-incident.ts';
 import { CardDeliveries } from './card-deliveries.ts';
 import { type AlertCardWithOffers, type CardView, callsNobody, sceneOf, withOffers } from './card-view.ts';
 import { isEscalationAnswered, tellersOf } from './escalation.ts';
-import { FIRST_REMINDER_MS, reminderCard, remindersLeft } from './reminders.ts';
+import { FIRST_REMINDER_MS, findAskedOffer, reminderCard, remindersLeft } from './reminders.ts';
 
 /** A message that does not exist yet is posted at `place`, unless there is a reason to hold it. */
 type Post = { readonly incident: Incident; readonly place: ChatPlace; readonly hold?: string };
@@ -54,7 +54,7 @@ export class IncidentMessages {
   readonly #deliveries: CardDeliveries;
   /** Several clusters write to a shared card, and an older state of it must not come last. */
   readonly #cardQueue = new KeyedQueue();
-  readonly #activity = new Map<string, Pick<AlertCardContext, 'outage' | 'requests'>>();
+  readonly #activity = new Map<string, Pick<AlertCardContext, 'outage' | 'requests' | 'spareRecoveries'>>();
 
   constructor(parts: IncidentMessagesParts, orders: KeepOffOrders, shared: SharedAlerts) {
     this.#parts = parts;
@@ -73,7 +73,8 @@ export class IncidentMessages {
     const hasButtons = alerts.length + this.#resolvedWithWorkLeft.size > 0;
     const requests = hasButtons ? await readRequestsAtWork(this.#parts, cluster) : [];
     const outage = findOpenOutage(alerts);
-    this.#activity.set(cluster, { outage, requests });
+    const spareRecoveries = await readSpareRecoveries(this.#parts, alerts);
+    this.#activity.set(cluster, { outage, requests, spareRecoveries });
     for (const alert of alerts)
       if (outage && maySeemToEnd(outage, alert, clock.now())) this.#resolvedWithWorkLeft.add(alert.id);
   }
@@ -341,7 +342,7 @@ export class IncidentMessages {
 
   /**
    * A reminder is a message of its own, since an edit notifies nobody. `later` means that every place has quiet hours or
-   * got the card only just now. `undelivered` means that no platform has taken the card yet.
+   * got the card only just now, or that a request does what the alert offers. `undelivered` means that no platform has taken the card yet.
    */
   async remind(incident: Incident): Promise<'sent' | 'later' | 'undelivered'> {
     const now = this.#parts.clock.now();
@@ -359,6 +360,8 @@ export class IncidentMessages {
     const toRemind = cards.filter(({ ageMs, isPosted }) => isPosted && ageMs >= FIRST_REMINDER_MS / 3);
     if (toRemind.length === 0) return 'undelivered';
     const scene = await this.scene(incident);
+    const running = (scene.requests ?? []).filter(({ state }) => state === 'running');
+    if (findAskedOffer(this.#parts, incident, scene, running)) return 'later';
     for (const { route } of toRemind) {
       const view = await this.#viewAt(incident, route, scene);
       if (view.lead.state === 'resolved') continue;
@@ -381,8 +384,10 @@ export class IncidentMessages {
   async #showReminder(view: CardView, number: number): Promise<void> {
     const { outbox, store } = this.#parts;
     const { alerts, lead, scene, route } = view;
-    const card = this.#withMentions(reminderCard(lead, alerts, scene), view);
     const isUnanswered = lead.state === 'open' && lead.acknowledged === undefined;
+    const waiting = isUnanswered ? await readWaitingRequests(this.#parts, lead.cluster) : [];
+    const asked = findAskedOffer(this.#parts, lead, scene, waiting);
+    const card = this.#withMentions(reminderCard(lead, alerts, scene, asked), view);
     const shown = isUnanswered ? await withOffers(this.#parts, view, card) : { card, offers: [] };
     await store.saveOffers(shown.offers);
     await outbox.show(reminderKey(lead, route.place, number), route.place, shown.card);

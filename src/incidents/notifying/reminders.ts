@@ -1,12 +1,15 @@
 import { type Incident, withoutAges } from '../../core/alerts/incident.ts';
 import { MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
-import type { Card } from '../../core/chat/card.ts';
+import type { Card, CardText } from '../../core/chat/card.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { countOf, formatDuration } from '../../core/text/format.ts';
 import { sharedTitle, silentClusters } from '../across-clusters/shared-card.ts';
+import { incidentOffers } from '../cards/buttons.ts';
 import { incidentCard } from '../cards/card.ts';
 import { isAtLeastNow } from '../grouping/points.ts';
 import { linkToAlert } from '../news-text.ts';
+import type { IncidentMessagesParts } from '../parts.ts';
+import { findRequestDoing, type RequestAtWork } from '../requests-at-work.ts';
 import type { AlertCardContext } from '../subjects/subject.ts';
 
 const FIRST_DELAY = 15 * MINUTE;
@@ -49,8 +52,48 @@ function secondsUnanswered({ openedAt, remindedAt = openedAt, escalations = [] }
   return toSeconds(remindedAt - (critical?.at ?? openedAt));
 }
 
+export interface AskedOffer {
+  readonly label: string;
+  readonly request: RequestAtWork;
+}
+
+/** Finds a button of the alert that one of `requests` has taken up. Its label names nothing that the alert does not. */
+export function findAskedOffer(
+  { known, offerChecks }: Pick<IncidentMessagesParts, 'known' | 'offerChecks'>,
+  incident: Incident,
+  scene: AlertCardContext,
+  requests: readonly RequestAtWork[],
+): AskedOffer | undefined {
+  if (requests.length === 0) return undefined;
+  // A check may withdraw a button as soon as its request begins, or move the button on to other guests.
+  const judge = incident.kind === 'ha-may-not-start' ? undefined : offerChecks?.judgeFor(incident.cluster, incident.id);
+  const offers = [judge, undefined].flatMap((one) => incidentOffers(incident, { ...scene, requests: [] }, known, one));
+  for (const { label, ...offer } of offers) {
+    // The form of the button has filled in the empty options, and a request may have left out some of its guests.
+    const ways = [offer, ...(offer.parts ?? [])].map((way) => ({
+      ...way,
+      options: Object.fromEntries(Object.entries(way.options).filter(([, value]) => value !== '')),
+    }));
+    const request = ways.map((way) => findRequestDoing(way, requests)).find(Boolean);
+    if (request) return { label: label.replace(/…$/, ''), request };
+  }
+  return undefined;
+}
+
+function describeAnswer(asked: AskedOffer | undefined, { nameOf }: AlertCardContext): CardText {
+  if (!asked) return 'Nobody has acknowledged it yet.';
+  const { id, requester } = asked.request;
+  const link = { says: `request ${id}`, to: { request: id } };
+  return cardText`${nameOf(requester)} has asked for “${asked.label}”, and waits for a decision on ${link}.`;
+}
+
 /** `alerts` are all those on the card of `incident`. */
-export function reminderCard(incident: Incident, alerts: readonly Incident[], scene: AlertCardContext): Card {
+export function reminderCard(
+  incident: Incident,
+  alerts: readonly Incident[],
+  scene: AlertCardContext,
+  asked?: AskedOffer,
+): Card {
   const { title: ownTitle, tone } = incidentCard(withoutAges(incident), scene);
   const title = sharedTitle(ownTitle, incident, alerts);
   const detailsLine = cardText`Details: ${linkToAlert(incident.id)}`;
@@ -69,6 +112,6 @@ export function reminderCard(incident: Incident, alerts: readonly Incident[], sc
   return {
     title: `STILL OPEN${after}: ${title}`,
     tone,
-    lines: ['Nobody has acknowledged it yet.', outlook, detailsLine],
+    lines: [describeAnswer(asked, scene), outlook, detailsLine],
   };
 }

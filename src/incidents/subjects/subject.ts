@@ -4,6 +4,7 @@ import type { News } from '../../core/alerts/news.ts';
 import type { Outcome } from '../../core/alerts/outcome.ts';
 import type { Card, CardText, CommandOffer } from '../../core/chat/card.ts';
 import type { RequestAtWork } from '../requests-at-work.ts';
+import type { SpareRecovery } from '../spare-offers.ts';
 
 export interface AlertCardContext {
   readonly zone: string;
@@ -17,6 +18,8 @@ export interface AlertCardContext {
   readonly requests?: readonly RequestAtWork[];
   /** The one among them that has taken over the next step of this alert. */
   readonly handledBy?: RequestAtWork;
+  /** These requests have restored guests of this cluster on a spare, while it did not answer. */
+  readonly spareRecoveries?: readonly SpareRecovery[];
   /** Whether a request for the guests of the alert's node would leave out all that are down. */
   readonly isRecoveryRefused?: () => boolean;
   /** Returns the time of a guest's last successful backup in epoch seconds, or undefined if that is unknown. */

@@ -40,7 +40,9 @@ async function answerTo(who: Name, text: string, act: () => Promise<void>): Prom
   const shown = () => fresh().map((message) => world.slack.visibleText(message));
   await world.slack.waitFor(
     () =>
-      shown().some((one) => !/^(Working|Looking|Planning|Still)|The answer follows here/.test(one)) ? true : undefined,
+      shown().some((one) => !/^(Working|Looking|Planning|Still)|Waiting for .*…|Nothing is changed\.$/.test(one))
+        ? true
+        : undefined,
     `an answer to ${text}`,
   );
   await world.settled();

@@ -40,7 +40,7 @@ export interface Somebody extends CardWaits {
   reads(...parts: string[]): Promise<string>;
 }
 
-export const isWaitingNote = (text: string): boolean => /^.*Waiting for .*….*\nThe answer follows here\./.test(text);
+export const isWaitingNote = (text: string): boolean => /^.*Waiting for .*….*\s*$/.test(text);
 
 export function somebody(
   slack: FakeSlack,

@@ -11,7 +11,8 @@ const MAX_TEXT_BYTES = 2400;
 
 /** Shortens a message to what every service takes. The next step is kept first, and the rows of a table last. */
 export function fitMessage(page: PagerMessage): PagerMessage {
-  const texts = [...page.lines, ...page.code].map((text) => truncate(text, MAX_LINE_LENGTH));
+  // Half a shell line must never be pasted, so a line of code is sent whole or not at all.
+  const texts = [...page.lines.map((text) => truncate(text, MAX_LINE_LENGTH)), ...page.code];
   const byImportance = [...new Set([...(page.stepIndices ?? []), ...texts.keys()])].slice(0, MAX_LINES);
   let room = MAX_TEXT_BYTES;
   const fitting = byImportance.filter((index) => {

@@ -14,7 +14,7 @@ afterEach(() => world.close());
 const COMMANDS = ['alert list', 'cluster status', 'ha list'];
 
 async function answerTo(line: string): Promise<string> {
-  const answers = () => world.alice.sees().filter((text) => !text.includes('The answer follows here'));
+  const answers = () => world.alice.sees();
   const before = answers().length;
   await world.alice.says(line);
   await expect.poll(() => answers().length).toBeGreaterThan(before);
