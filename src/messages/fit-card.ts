@@ -1,4 +1,4 @@
-import { nextStep } from '../core/alerts/advice.ts';
+import { adviceOf, nextStep } from '../core/alerts/advice.ts';
 import type { Card, CardCommand, CardText, CommandOffer } from '../core/chat/card.ts';
 import type { ByHand } from '../core/commands/by-hand.ts';
 import { type CardWithOffers, type Command, shownCommandName } from '../core/commands/command.ts';
@@ -76,10 +76,9 @@ export function fitCardToSetup<C extends CardWithOffers>(
   const hints = card.hints?.filter((hint) => !cardTextParts(hint).filter(isCommandPart).some(blockOf));
   if (blocked.length === 0) return { ...card, hints };
 
-  // What stood in Details has its way by hand there.
-  const inSight = commandsOnCard(withoutFolded(card), commands);
+  const inFront = commandsInFront(card);
   const { shown = [], folded = [] } = Object.groupBy(blocked, ({ command }) =>
-    inSight.includes(command) ? 'shown' : 'folded',
+    inFront.includes(command.name) ? 'shown' : 'folded',
   );
   const ways = shown.flatMap(({ byHand }) => byHand ?? []);
   const otherWays = folded.flatMap(({ byHand }) => byHand ?? []);
@@ -97,14 +96,29 @@ export function fitCardToSetup<C extends CardWithOffers>(
     ...otherWays.filter((way) => 'inProxmox' in way).map((way) => inDetails(`By hand: ${describeByHand(way)}`)),
   );
   const ownCode = card.code?.filter((own) => !blocks.some((block) => block.endsWith(`\n${own}`))) ?? [];
-  const code = rootLines.length > 0 ? [...ownCode, ...rootLines] : [...new Set([...ownCode, ...blocks])];
+  const ofStep = isAboutTrouble(card) ? blocksByNode(ways) : blocks;
+  const code = [...new Set([...ownCode, ...(rootLines.length > 0 ? rootLines : ofStep)])];
   return { ...card, lines, offers, hints, code: code.length > 0 ? code : undefined };
 }
 
-const withoutFolded = (card: CardWithOffers): CardWithOffers => ({
-  ...withLinesFolded(card),
-  offers: card.offers?.filter(({ isInDetails }) => !isInDetails),
-});
+const isAboutTrouble = ({ tone }: Card): boolean => tone === 'bad' || tone === 'warning';
+
+/** The ways by hand of these commands stand on the card. On one about trouble, that is only the step with the green button. */
+function commandsInFront(card: CardWithOffers): readonly string[] {
+  const { lines = [], offers = [] } = withLinesFolded(card);
+  const inSight = offers.filter(({ isInDetails }) => !isInDetails);
+  const next = isAboutTrouble(card) ? inSight.find(({ style }) => style === 'primary') : undefined;
+  const named = (next ? lines.filter(adviceOf) : lines).flatMap(cardTextParts).filter(isCommandPart);
+  const ofNamed = offers.filter(({ command }) => named.some((part) => part.command === command));
+  const buttons = [...(next ? [next] : inSight), ...ofNamed].flatMap((offer) => [offer, ...partsOf(offer)]);
+  return [...buttons, ...named].map(({ command }) => command);
+}
+
+/** All that root types for one step is one block, unless it is typed on several nodes. */
+const blocksByNode = (ways: readonly ByHand[]): string[] =>
+  [...Map.groupBy(ways, (way) => ('on' in way ? way.on : '')).values()]
+    .map((same) => [...new Set(same.flatMap(blockToType))].join('\n'))
+    .filter((block) => block !== '');
 
 const partsOf = (offer: CommandOffer): readonly CommandOffer[] => (offer.parts?.length ? offer.parts : [offer]);
 
@@ -113,7 +127,7 @@ function describeByHand(way: ByHand): string {
   return `${way.does} by hand`;
 }
 
-/** Each deed has a block of its own, so that nobody pastes two at once. The shell ignores the comments. */
+/** Each deed begins with what it does, and where. The shell ignores the comments. */
 function blockToType(way: ByHand): string[] {
   if ('inProxmox' in way) return [];
   const comments = [`${capitalize(way.does)}, as root on ${way.on}:`];

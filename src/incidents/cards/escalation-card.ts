@@ -1,9 +1,10 @@
 import { adviceOf } from '../../core/alerts/advice.ts';
 import { type Escalation, type Incident, withoutAges } from '../../core/alerts/incident.ts';
 import { openMembers } from '../../core/alerts/members.ts';
-import type { Card } from '../../core/chat/card.ts';
+import type { Card, CardText } from '../../core/chat/card.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { capitalize } from '../../core/text/format.ts';
+import { isKeepOffOrder } from '../../core/text/parts.ts';
 import { sharedTitle, withAllAlerts } from '../across-clusters/shared-card.ts';
 import { mayHaveSharedCause } from '../across-clusters/shared-causes.ts';
 import { worstKindAndSeverity } from '../grouping/grouping.ts';
@@ -37,8 +38,10 @@ export function escalationCard(
   }
 
   const urgentLine = escalation.why === 'asks' ? lines.find((line) => adviceOf(line)?.urgent) : undefined;
-  const { urgent, isOnlyUrgent } = (urgentLine && adviceOf(urgentLine)) || {};
-  const body = isOnlyUrgent ? lines.filter((line) => line !== urgentLine) : lines;
+  const { id, urgent, isOnlyUrgent } = (urgentLine && adviceOf(urgentLine)) || {};
+  const isInTitle = (line: CardText) =>
+    line === urgentLine ? isOnlyUrgent : id === 'keep-off' && line === lines[0] && isKeepOffOrder(line);
+  const body = lines.filter((line) => !isInTitle(line));
   const prefix = urgent ? `${capitalize(urgent)}.` : `${TITLE_PREFIXES[escalation.why]}:`;
   const job = narrowed === incident ? [] : jobLines(narrowed);
   const card = { title: `${prefix} ${title}`, tone, lines: [...job, ...body, detailsLine], table, code, footer };

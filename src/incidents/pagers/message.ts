@@ -24,7 +24,7 @@ interface MessageSources {
 export function buildPagerMessage({ pager, incident, call, card, root }: MessageSources): PagerMessage {
   const { id, severity, cluster, openedAt } = incident;
   const { lines = [], details = [], table, footer = `Alert ${id} · cluster ${cluster}` } = withLinesFolded(card);
-  const code = [...(card.code ?? []), ...rootLinesOfStep(details)];
+  const code = [...new Set([...(card.code ?? []), ...rootLinesOfStep(details)])];
   const splitLines = (text: string) => visibleBlock(text).split('\n');
   const blocks = table ? [...code, layOutTable(table).join('\n')] : code;
   const shown = lines.map((line) => splitLines(withRoot(splitAtBreaks(line).map(cardTextAsString).join('\n'), root)));

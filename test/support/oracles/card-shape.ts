@@ -26,7 +26,7 @@ export function brokenRules(written: Card, { commandOf, commandIn, dangers = [] 
   const inSight = actions.filter(({ isInDetails }) => !isInDetails);
   const kindsOfButtons = inSight.flatMap(({ ref }) => commandOf(ref) ?? []);
   const greens = cardWithPrefix({ ...written, lines: [] }, '/').actions?.filter(({ style }) => style === 'primary');
-  const shellLines = [...ownParts.map(wordsOf), ...code].filter((words) => SHELL_LINE.test(words));
+  const hasSeveralForShell = (all: readonly string[]) => all.filter((words) => SHELL_LINE.test(words)).length > 1;
   const prose = ownParts.filter((part) => typeof part === 'string' || !('isCode' in part)).map(wordsOf);
   const rows = (table?.rows ?? []).map((row) => row.slice(1).join(' '));
   const isAmong = (all: readonly CardText[], { says }: Danger) =>
@@ -37,7 +37,8 @@ export function brokenRules(written: Card, { commandOf, commandIn, dangers = [] 
     commands: new Set(ownParts.flatMap((part) => commandsIn(part, commandIn))).size > 1,
     green: (greens?.length ?? 0) > 1,
     buttons: new Set(kindsOfButtons.filter((command) => !command.startsWith('alert '))).size > 2,
-    shell: shellLines.length > 1 || prose.some((words) => CHAIN.test(words)),
+    shell:
+      hasSeveralForShell(ownParts.map(wordsOf)) || hasSeveralForShell(code) || prose.some((words) => CHAIN.test(words)),
     repeats: hasRepeats([...lines, ...rows].map(withoutGuestsAndFigures)),
     'folded-danger': dangers.some((one) => rankOf(one) !== 'note' && isAmong(details, one) && !isAmong(lines, one)),
   };

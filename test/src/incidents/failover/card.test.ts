@@ -13,11 +13,10 @@ test('the failover card says which guests are down or run elsewhere, what they l
   expect(tone).toBe('bad');
   expect(title).toBe('Failover from ovh2: 117 wiki DOWN, 103 robotoff and 110 metabase run on ovh3');
   expect(lines).toEqual([
-    '103 robotoff lost up to 3 min 46 s of changes.',
-    '110 metabase lost up to 3 min 41 s of changes.',
+    [bold('Do not start or reconnect'), ' ', bold('ovh2'), ' until Bascule says that the lost changes are kept.'],
+    'These run on ovh3, and lost up to 3 min 46 s of changes: 103 robotoff, 110 metabase',
     'Only ovh2 may still have the lost changes of 103, 110. When ovh2 rejoins, replication will delete them.',
-    ['Next: ', bold('do not start or reconnect'), ' ', bold('ovh2'), ' until the changes are kept.'],
-    'To keep the changes: {root}replication keep node:ovh2',
+    'Next: keep the lost changes: {root}replication keep node:ovh2',
   ]);
   expect(details).toEqual([
     '117 wiki is down (no HA).',
@@ -42,7 +41,7 @@ test('a node that is up again before its guests run elsewhere is not told to be 
     'Only ovh2 may still have the lost changes of 103, 110. The node has rejoined, so replication can delete them at any moment.',
     ['Next: if you need the lost changes, ', bold('keep them now'), ': {root}replication keep node:ovh2'],
   ]);
-  expect(`${title}${lines.map(cardTextAsString).join()}`).not.toMatch(/do not start or reconnect ovh2|117/);
+  expect(`${title}${lines.map(cardTextAsString).join()}`).not.toMatch(/do not start or reconnect ovh2|117/i);
 });
 
 test('the button asks what somebody saw, unless HA has fenced the node since it was last there', () => {
@@ -62,7 +61,7 @@ test('the button asks what somebody saw, unless HA has fenced the node since it 
 test('while the node is back and guests on it do not run, the card names them and starts them', () => {
   const facts = { stillDown: [{ vmid: 117, type: 'lxc' as const, name: 'wiki' }], state: 'up', up: T + 300 };
   const up = of(unreachable, moved(103, 'robotoff', T - 216), news({ startedAt: T, facts }));
-  expect(drawnCard(up, cardContext).lines).toContain('ovh2 is back, but these guests are not running yet: 117 wiki.');
+  expect(drawnCard(up, cardContext).title).toBe('ovh2 is back, but 117 wiki is still DOWN');
   const offers = incidentOffers(up, cardContext, () => true);
   expect(offers[1]).toMatchObject({ label: 'Start 117', command: 'ct start', options: { vmid: '117' } });
 });
@@ -70,7 +69,7 @@ test('while the node is back and guests on it do not run, the card names them an
 test('what is not known, what failed and what was not lost is said as it is', () => {
   const unknown = { basis: 'no replica on ovh3', seconds: null } as const;
   const none = { basis: 'shared storage', seconds: [0, 0] as const };
-  const { title, lines } = drawnCard(
+  const { title, lines, details } = drawnCard(
     of(
       moved(103, 'a', T, { dataLoss: unknown }),
       moved(104, 'b', T, { dataLoss: none }),
@@ -79,10 +78,16 @@ test('what is not known, what failed and what was not lost is said as it is', ()
     cardContext,
   );
   expect(title).toBe('Failover from ovh2: 105 c DOWN, 103 a and 104 b run on ovh3');
-  expect(lines?.slice(0, 3)).toEqual([
-    '105 c did not start on ovh3: under Datacenter → HA set it to disabled, fix the cause, then set it to started.',
-    '103 a: data loss unknown (no replica on ovh3).',
-    '104 b lost only what was not yet written to shared storage.',
+  expect(lines?.slice(1, 4)).toEqual([
+    '105 c did not start on ovh3.',
+    '103 a runs on ovh3, and may have lost changes.',
+    '104 b runs on ovh3, and lost no saved data.',
+  ]);
+  // The order that saves data is the one step.
+  expect(details?.slice(0, 3)).toEqual([
+    'For 105 c: under Datacenter → HA set it to disabled, fix the cause, then set it to started.',
+    '103 a: data loss unknown (no replica on ovh3)',
+    '104 b: lost only what was not yet written to shared storage',
   ]);
 });
 
@@ -96,7 +101,7 @@ test('a guest for which HA finds no node counts as down until it has one, and no
   const cardAfter = (...more: (typeof waits)[]) =>
     drawnCard(of(moved(103, 'robotoff', T - 60), waits, ...more), cardContext);
   expect(cardAfter().title).toBe('Failover from ovh2: 110 db DOWN, 103 robotoff runs on ovh3');
-  expect(cardAfter().lines?.[0]).toBe('HA cannot start 110 db until a node is up that its rules allow.');
+  expect(cardAfter().lines?.[1]).toBe('110 db stays down. HA waits for a node that its rules allow.');
   expect(JSON.stringify(cardAfter({ ...waits, endedAt: T + 300 }))).not.toMatch(/110 db|for 40 s/);
 });
 
@@ -119,13 +124,9 @@ test.each([
 test('sixty guests are one line, and each has its own in the details', () => {
   const card = drawnCard(of(...Array.from({ length: 60 }, (_, n) => moved(100 + n, `g${n}`, T - 60))), cardContext);
   expect(card.title).toBe('Failover from ovh2: 60 guests run on ovh3');
-  expect(card.lines?.[0]).toBe('Each guest lost up to 1 min 10 s of changes.');
+  expect(card.lines?.[1]).toMatch(/^These run on ovh3, and lost up to 1 min 10 s of changes: 100 g0, .* and 52 more$/);
   expect(card.details).toEqual(
-    expect.arrayContaining(
-      ['100 g0', '159 g59'].map(
-        (guest) => `${guest} was down at most 2 min 3 s, lost up to 1 min 10 s of changes. Started on ovh3.`,
-      ),
-    ),
+    expect.arrayContaining(['100 g0', '159 g59'].map((guest) => `${guest} was down at most 2 min 3 s`)),
   );
 });
 
@@ -140,14 +141,30 @@ test('of a node that somebody shut down it says what that cost, and calls nobody
   });
   const { title, lines, details } = drawnCard(of(off, moved(103, 'robotoff', T - 216, { facts })), cardContext);
   expect(title).toBe('ovh2 was shut down: 103 robotoff runs on ovh3');
-  expect(lines).toContain('Down until ovh2 is back: 117 wiki');
+  expect(lines).toContain('117 wiki stays down until ovh2 is back.');
   expect(lines?.join()).not.toContain('shut down in order');
   expect(details?.join()).toContain('ovh2: off since');
 });
 
-test('a card that quotes only some errors of starts says how many there are', () => {
-  const failed = [...'abcdef'].map((name, n) => moved(103 + n, name, T - 60, { facts: { error: `no ${name}` } }));
-  expect(JSON.stringify(drawnCard(of(unreachable, ...failed), cardContext))).toContain('6 starts failed');
+const failedWith = (vmid: number, error: string) =>
+  moved(vmid, 'a', T, { kind: 'ha-failover-failed', node: 'ovh3', endedAt: undefined, facts: { error } });
+
+test('an error that all failed starts share is quoted once, and Details has those that differ', () => {
+  expect(drawnCard(of(failedWith(103, 'no pool'), failedWith(104, 'no pool')), cardContext).lines).toEqual([
+    'These did not start on ovh3: 103 a, 104 a. no pool',
+    expect.stringMatching(/^Next for 103: under Datacenter → HA/),
+  ]);
+  const { details } = drawnCard(of(failedWith(103, 'no pool'), failedWith(104, 'no disk')), cardContext);
+  expect(details).toEqual(expect.arrayContaining(['103 a: no pool', '104 a: no disk']));
+});
+
+test('guests that have moved home are not said to run elsewhere', () => {
+  const back = news({ startedAt: T, facts: { stillDown: [], state: 'up', up: T + 300 } });
+  const titleWith = (...more: News[]) =>
+    drawnCard(of(moved(103, 'a', T - 60), ...more), { ...cardContext, nodeOfGuest: () => 'ovh2' }).title;
+  expect(titleWith(back)).toBe('Failover from ovh2: 103 a runs on ovh2 again');
+  // While the node is away, the list of guests is only late.
+  expect(titleWith()).toBe('Failover from ovh2: 103 a runs on ovh3');
 });
 
 test('the guests of a node that was only unreachable are not said to have been down', () => {

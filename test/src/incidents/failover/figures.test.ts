@@ -11,7 +11,7 @@ test('a replica that may be newer than the one that was seen is called so', () =
     seconds: [0, 317],
   } as const;
   const { lines, details } = drawnCard(of(unreachable, moved(103, 'robotoff', T - 307, { dataLoss })), cardContext);
-  expect(lines).toContain('103 robotoff lost up to 5 min 17 s of changes.');
+  expect(lines).toContain('103 robotoff runs on ovh3, and lost up to 5 min 17 s of changes.');
   expect(details).toContain('Started from replica: 103 as of 13:36:14 CET or newer');
 });
 
@@ -32,10 +32,10 @@ test('a guest that was restarted says since when it was down in the zone of the 
 });
 
 test.each([
-  ['shared storage ceph', [0, 0], 'Each guest lost only what was not yet written to shared storage.'],
-  ['its own disks', [0, 0], 'Each guest lost no changes.'],
-  ['no replica on ovh3', null, 'How much data was lost is unknown.'],
+  ['shared storage ceph', [0, 0], 'lost no saved data'],
+  ['its own disks', [0, 0], 'lost no saved data'],
+  ['no replica on ovh3', null, 'may have lost changes'],
 ] as const)('many guests with %s are not said to have lost up to 0 s', (basis, seconds, line) => {
   const moves = Array.from({ length: 9 }, (_, n) => moved(100 + n, `g${n}`, T, { dataLoss: { basis, seconds } }));
-  expect(drawnCard(of(...moves), cardContext).lines?.[0]).toBe(line);
+  expect(drawnCard(of(...moves), cardContext).lines?.[1]).toContain(`These run on ovh3, and ${line}: 100 g0`);
 });

@@ -25,7 +25,7 @@ test('the first card of a node that is cut off warns that it resets itself with 
   const outage = new OutageCards().minutes().node('ovh2', { quorate: false, state: 'unknown' });
   outage.poll('ovh2');
   const { text, mayRejoin } = outage.until(80).card();
-  expect(text).toMatch(/still runs.*ovh2 will reset itself.*do not start or reconnect ovh2/s);
+  expect(text).toMatch(/still runs.*\nDo not start or reconnect ovh2.*\novh2 will reset itself/);
   expect(text).toContain('That stops all its guests, also those without HA.');
   expect(mayRejoin).toBe(false);
 });

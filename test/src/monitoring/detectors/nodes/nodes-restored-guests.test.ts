@@ -24,16 +24,17 @@ function cardAfter(records: readonly (NonNullable<DetectorWorld['held']>[number]
     open.stillDown = [];
   }
   const news = [{ kind: 'node-lost', node: 'pve2', lines: [], facts: { recovered: open.recovered } }];
-  const { lines = [] } = recoveredGuestsCard(
+  const { lines = [], details = [] } = recoveredGuestsCard(
     { key: 'node/pve2', state: 'open', news } as unknown as Incident,
     'UTC',
     {},
   );
-  return lines.map((line) => cardTextAsString(line)).join('\n');
+  return [...lines, ...details].map((line) => cardTextAsString(line)).join('\n');
 }
 
-const KNOWN = /from its backup of 05:00:00 UTC: lost up to 5 h.*\nThe old disks of 101 wiki are kept on pve2/;
-const UNKNOWN = /^101 wiki was started on pve1: data loss unknown \(restored from a backup\)\.$/;
+const KNOWN = /lost up to 5 h.*\nThe old disks of 101 wiki are kept on pve2.*from its backup of 05:00:00 UTC/s;
+const UNKNOWN =
+  /^101 wiki runs on pve1, and may have lost changes\.\n101 wiki: data loss unknown \(restored from a backup\)/;
 
 // biome-ignore format: this is a table
 test.each([
