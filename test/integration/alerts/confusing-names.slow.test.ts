@@ -47,7 +47,7 @@ test('a node named proxmox erases no advice about Proxmox, and a hidden guest 50
   await goesOn(6, 30);
   await world.simulator.unplug('proxmox');
   await goesOn(24, 10);
-  await world.alice.reads('Failover from proxmox', '404 nutrition', 'Next: do not start or reconnect proxmox');
+  await world.alice.reads('Failover from proxmox', '404 nutrition', 'Do not start or reconnect proxmox until');
 
   world.guest(200)!.halted = 'io-error';
   status = 502;

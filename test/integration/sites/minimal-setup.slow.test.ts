@@ -108,7 +108,7 @@ describe.each(Object.keys(SETUPS) as Setup[])('set up for %s', (setup) => {
     await goesOn(60, 20);
     await world.simulator.unplug('ovh2');
     await goesOn(240);
-    const card = await world.oscar.reads('Failover from ovh2', 'do not start or reconnect ovh2', 'Acknowledge');
+    const card = await world.oscar.reads('Failover from ovh2', 'Do not start or reconnect ovh2', 'Acknowledge');
     const buttons = ['Keep lost changes', 'Start 104 elsewhere'];
     const lines = [
       'on any node that is up:\npvesr disable 103-0',

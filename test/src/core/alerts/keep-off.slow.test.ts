@@ -30,7 +30,7 @@ test('one order holds on every card until the changes are safe, and what is left
   await simulator.unplug('ovh2');
   await runWithAlerts(world, 70);
   expect(await answerTo('quorum')).toContain('do not start or reconnect ovh2 yet');
-  await world.alice.seesAlert('node-lost', 'ovh2', 'but do not start or reconnect ovh2 yet');
+  await world.alice.seesAlert('node-lost', 'ovh2', 'Do not start or reconnect ovh2 yet');
 
   await runWithAlerts(world, 160);
   await world.oscar.clicks('Start 104 elsewhere');
@@ -39,7 +39,7 @@ test('one order holds on every card until the changes are safe, and what is left
   // Ceph waits as long as a reboot may take.
   await runWithAlerts(world, 900, 25);
   await world.alice.reads('Ceph', 'Next: do not start or reconnect ovh2');
-  await world.alice.reads('Failover from ovh2', '104 mongodb, recovered on ovh1: lost up to');
+  await world.alice.reads('Failover from ovh2', '104 mongodb', 'on ovh1', 'lost up to');
   for (const command of [
     'quorum',
     'system show ceph',
@@ -62,16 +62,13 @@ test('one order holds on every card until the changes are safe, and what is left
   await runWithAlerts(world, 20);
   await world.alice.reads('Failover from ovh2', 'ovh2 may be started or reconnected now');
   await world.alice.reads('Ceph', 'Next: bring back ovh2');
-  expect(everything().join('\n')).not.toMatch(/will delete them|until the changes are kept/);
+  expect(everything().join('\n')).not.toMatch(/will delete them|until (the changes|Bascule says)/);
 
   await simulator.plug('ovh2');
   await runWithAlerts(world, 70);
   await world.restart();
   await runWithAlerts(world, 20);
-  await world.alice.reads(
-    'ovh2 is back, replication of 103 nutrition, 104 mongodb is DISABLED',
-    '104 mongodb, recovered on',
-  );
+  await world.alice.reads('ovh2 is back, replication of 103 nutrition, 104 mongodb is DISABLED', 'lost up to');
   expect(await answerTo('alert list')).toContain('replication of 103 nutrition, 104 mongodb is DISABLED');
   // The card of the node still follows when it has long been resolved.
   await runWithAlerts(world, 1900, 950);

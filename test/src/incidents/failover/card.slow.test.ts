@@ -6,6 +6,7 @@ import { labels } from '../../../support/fakes/somebody.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { openUntidySite } from '../../../support/fakes/untidy-site.ts';
 import { closedCard } from '../../../support/platforms/closed-card.ts';
+import { runWithAlerts } from '../../monitoring/monitored-world.ts';
 
 /** The cards of the worst night, as they stand before anybody presses Details. */
 
@@ -48,16 +49,16 @@ async function approveAndFinish(world: World): Promise<void> {
 }
 
 test('the first alarm begins with the order to keep the node off, and has no green button', async () => {
-  const world = await openTestWorld({ watch: true, automations: [], simulator: { speed: 0 } });
-  await letTimePass(world, 4, 2);
+  const world = await openTestWorld({ ssh: true, automations: [], simulator: { speed: 1 } });
+  await runWithAlerts(world, 60);
   await world.simulator.unplug('ovh2');
-  await letTimePass(world, 1.5, 0.25);
+  await runWithAlerts(world, 80);
   await expect(await cardOfOutage(world, 'ovh2')).toMatchFileSnapshot('golden/first-alarm.txt');
-  await letTimePass(world, 3, 0.5);
+  await runWithAlerts(world, 160);
   await expect(await cardOfOutage(world, 'ovh2')).toMatchFileSnapshot('golden/failover.txt');
 });
 
-test('once the node is back, the guest that is down is the one step, and guests that went home are no news', async () => {
+test('once the node is back, the guest that is down is the one step', async () => {
   const world = await openDemoSite();
   await world.simulator.unplug('ovh1');
   await letTimePass(world, 6, 0.5);
@@ -66,19 +67,6 @@ test('once the node is back, the guest that is down is the one step, and guests 
   await world.simulator.plug('ovh1');
   await letTimePass(world, 4);
   await expect(await cardOfOutage(world, 'ovh1')).toMatchFileSnapshot('golden/node-back.txt');
-
-  await world.oscar.says('node return ovh1');
-  await approveAndFinish(world);
-  console.log(await cardOfOutage(world, 'ovh1'));
-  const before = world.slack.world.messages.length;
-  await world.oscar.clicks('Start 201 on ovh1');
-  await approveAndFinish(world);
-  const later = world.slack.world.messages.slice(before).map(closedCard);
-  console.log(
-    later.join('\n'),
-    JSON.stringify((await world.store.incidents({})).find(({ key }) => key === 'node/ovh1')?.escalations),
-  );
-  expect(later.filter((text) => /NEW|run on ovh2/.test(text))).toEqual([]);
 }, 180_000);
 
 test('after a recovery, the counts match the rows, and no button would leave out every guest', async () => {

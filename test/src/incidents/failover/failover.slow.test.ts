@@ -21,9 +21,8 @@ test('the failover thread unfolds in one card, notifies when it is worse and of 
   );
   await world.oscar.reads(
     'Failover from ovh2: 117 wiki DOWN, 103 robotoff and 110 metabase run on ovh3',
-    '103 robotoff lost up to 3 min 46 s of changes',
-    '110 metabase lost up to 3 min 46 s of changes',
-    'Next: do not start or reconnect ovh2',
+    'lost up to 3 min 46 s of changes: 103 robotoff, 110 metabase',
+    'Do not start or reconnect ovh2 until',
     '103 robotoff was down at most 2 min 3 s',
     'Started from replica: 103 as of',
     'fenced',
@@ -41,6 +40,6 @@ test('the failover thread unfolds in one card, notifies when it is worse and of 
     'Resolved: ovh2 is back after its failover',
     'It is unknown whether ovh2 still has the lost changes of 103, 110',
   );
-  expect(over).not.toContain('do not start or reconnect ovh2');
+  expect(over).not.toMatch(/do not start or reconnect ovh2/i);
   expect(over).not.toContain('[Keep');
 });

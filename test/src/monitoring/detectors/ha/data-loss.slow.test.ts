@@ -86,7 +86,7 @@ test('a loss of hours is rounded up', () => {
 test('a guest that HA restarts on its kept disks has lost what it wrote since the first outage', () => {
   const outage = afterFailover().sets(DISABLED).rejoins().minutes(5).failsOver('ovh3', 'ovh2');
   // Eleven minutes lie between the two failures, and a node fails within 10 s of its last sign of life.
-  expect(outage.card('node/ovh3').text).toContain('103 shop lost up to 12 min 20 s of changes');
+  expect(outage.card('node/ovh3').text).toContain('and lost up to 12 min 20 s of changes');
 });
 
 describe('a replication that was due between the last look at it and the death of its node', () => {

@@ -28,7 +28,7 @@ test('a node that is there again while HA fences it is one trouble, with the los
       dataLoss: { lastAlive: T0 + 47, seconds },
     });
   const returned = news.filter(({ kind, text }) => kind === 'node-lost' && text.includes('is back'));
-  for (const { text } of returned) expect(text).not.toContain('do not start or reconnect ovh2');
+  for (const { text } of returned) expect(text).not.toMatch(/do not start or reconnect ovh2/i);
   expect(returned.at(-1)!.text).toContain('Next: if you need the lost changes, keep them now');
 });
 
