@@ -12,6 +12,9 @@ import { Failed, failure } from '../../../src/core/failure.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import { initStepsFor } from '../../../src/core/site/init-steps.ts';
 import { aside, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
+import { takeOutBlocks } from '../../../src/core/text/folded.ts';
+import { guestPart } from '../../../src/core/text/parts.ts';
+import { bodyOf } from '../../../src/incidents/news-text.ts';
 import { visibleIncident } from '../../../src/incidents/visible-incident.ts';
 import { ClusterSetups, type ClusterSetupsParts } from '../../../src/messages/cluster-setups.ts';
 import { cardWithPrefix } from '../../../src/messages/command-prefix.ts';
@@ -201,4 +204,21 @@ test('no alert or notice names in plain words a command that a set-up may refuse
   const cwd = join(import.meta.dirname, '../../..');
   const found = spawnSync('grep', ['-rE', `root[}](${needy.join('|')})`, ...folders], { cwd, encoding: 'utf8' });
   expect(found).toMatchObject({ stdout: '', status: 1 });
+});
+
+describe('on a card about trouble', () => {
+  const start = (vmid: number) => ({ ...buttonFor(`ct start ${vmid}`), style: 'primary' as const });
+
+  test('root’s lines for the next step are one block, and those of other buttons are in Details', async () => {
+    const card = await fit({ offers: [start(101), start(102), buttonFor('replication disable 103-0')] });
+    expect(card.code).toEqual([expect.stringMatching(/pct start 101\n# .*\npct start 102$/)]);
+    expect(takeOutBlocks(card.lines ?? []).code).toEqual([expect.stringContaining('pvesr disable 103-0')]);
+  });
+
+  test('the blocks of a step that the bot cannot take leave Details', async () => {
+    const shell = [101, 102].map((vmid) => [guestPart({ vmid }, `pvesm free ${vmid}`)]);
+    const says = cardText`delete them with ${commandText('disk remove', { vmid: 101 })}`;
+    const lines = bodyOf(worded('Old disks', [], { id: 'free', says, needs: [], shell, isShellInDetails: true }));
+    expect((await fit({ lines })).code).toEqual(['pvesm free 101\npvesm free 102']);
+  });
 });

@@ -5,6 +5,7 @@ import { NO_ORDERS, type NodeOrders } from '../../../../src/core/alerts/keep-off
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { HOUR } from '../../../../src/core/basics/time-units.ts';
 import type { Advice } from '../../../../src/core/chat/card.ts';
+import { incidentOffers } from '../../../../src/incidents/cards/buttons.ts';
 import { incidentCard } from '../../../../src/incidents/cards/card.ts';
 import { groupCard } from '../../../../src/incidents/cards/group-card.ts';
 import { buildPagerMessage } from '../../../../src/incidents/pagers/message.ts';
@@ -110,4 +111,32 @@ test('alerts on one card end with the names that they began with, and not with t
   const end = { kind: 'storage-ok', phase: 'ends', facts: undefined } as const;
   await alerting.hears(...[main, second].map((store) => guestDown({ ...store, ...end })));
   expect((await lastCard()).title).toBe('Resolved: main on vault, second on vault are OK again');
+});
+
+test('a replication that fails for many guests quotes each error once, and names the oldest copy', () => {
+  const failed = (vmid: number, reason: string): News => ({
+    ...news({
+      kind: 'replication-failed',
+      phase: 'opens',
+      incident: `replication/${vmid}-0`,
+      guest: { vmid },
+      to: 'pve3',
+    }),
+    jobId: `${vmid}-0`,
+    facts: { reason, lastSync: 1000 - vmid, copyTime: `05:${vmid - 90}` },
+    ...worded('Replication FAILED', [], { id: 'free-space', says: 'free space on pve3.', needs: [] }),
+  });
+  const alert = group(failed(100, 'no route'), ...[101, 102, 103, 104].map((vmid) => failed(vmid, 'out of space')));
+  const { lines, details, table } = drawnCard(alert, cardContext);
+  expect(lines).toEqual([
+    '100 to pve3: no route',
+    '101, 102, 103, 104 to pve3: out of space',
+    'The oldest copy is that of 104, from 05:14.',
+    'Next: free space on pve3.',
+  ]);
+  expect({ table, details }).toEqual({
+    details: [100, 101, 102, 103, 104].map((vmid) => expect.stringMatching(`^${vmid} to pve3.*failed.*05:`)),
+  });
+  const runs = incidentOffers(alert, cardContext, (command) => command === 'replication run');
+  expect(runs.map(({ isInDetails }) => isInDetails)).toEqual([true, true, true]);
 });

@@ -21,7 +21,7 @@ async function openDemoSite(): Promise<World> {
 
 /** Lengths of time and times of day depend on how fast this machine is. */
 const withoutTimes = (text: string): string =>
-  text.replace(/up to \d+ (h|min)( \d+ (min|s))?/g, 'up to N $1').replace(/(\w{3} )?\d\d:\d\d(:\d\d)?/g, 'HH:MM');
+  text.replace(/(up to|for) \d+ (h|min)( \d+ (min|s))?/g, '$1 N $2').replace(/(\w{3} )?\d\d:\d\d(:\d\d)?/g, 'HH:MM');
 
 async function cardOfOutage(world: World, node: string): Promise<string> {
   // Each round of checks decides on some buttons.
@@ -48,7 +48,7 @@ async function approveAndFinish(world: World): Promise<void> {
   await letTimePass(world, 3);
 }
 
-test('the first alarm begins with the order to keep the node off, and has no green button', async () => {
+test('the first alarm begins with the order to keep the node off, and its reminder knows of a request', async () => {
   const world = await openTestWorld({ ssh: true, automations: [], simulator: { speed: 1 } });
   await runWithAlerts(world, 60);
   await world.simulator.unplug('ovh2');
@@ -56,6 +56,24 @@ test('the first alarm begins with the order to keep the node off, and has no gre
   await expect(await cardOfOutage(world, 'ovh2')).toMatchFileSnapshot('golden/first-alarm.txt');
   await runWithAlerts(world, 160);
   await expect(await cardOfOutage(world, 'ovh2')).toMatchFileSnapshot('golden/failover.txt');
+
+  await world.oscar.clicks('Start 104 elsewhere');
+  await world.becomes('waiting');
+  await runWithAlerts(world, 900, 100);
+  const reminder = await world.nina.reads('STILL OPEN', 'has asked for “Start 104 elsewhere”');
+  expect(reminder).not.toContain('Nobody has acknowledged');
+  expect((await world.store.incidents({ states: ['open'] })).filter(({ acknowledged }) => acknowledged)).toEqual([]);
+
+  const reminders = () => world.nina.sees().filter((text) => text.includes('STILL OPEN')).length;
+  await runWithAlerts(world, 2400, 600);
+  world.tasks.hold();
+  await world.nina.clicks('Approve');
+  await world.becomes('running');
+  world.clock.passes(600_000);
+  await world.bot.incidents.tick();
+  await world.bot.outbox.settled();
+  expect(reminders()).toBe(1);
+  world.tasks.release();
 });
 
 test('once the node is back, the guest that is down is the one step', async () => {

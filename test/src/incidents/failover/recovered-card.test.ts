@@ -45,3 +45,12 @@ test.each([
   const ended = { ...ALERT, state: 'resolved', news: [lost, { ...about, kind: 'node-back', phase: 'ends', unseen }] };
   expect(recoveredGuestsCard(ended as unknown as Incident, 'UTC', {}).title).toBe(title);
 });
+
+test('guests that come back only when named alone get no button for their node, which would leave them all out', () => {
+  const judge = judgingNodeByItsGuests(ALERT, ({ isAmongSeveral }) => (isAmongSeveral ? NO : 'stands'));
+  expect(judge({ command: 'recover', options: { vmid: 'pve2' } })).toBe(NO);
+  expect(recoverGuestOffers(ALERT, judge)).toMatchObject([
+    { label: 'Start 101 elsewhere…', isInDetails: true },
+    { label: 'Start 102 elsewhere…', isInDetails: true },
+  ]);
+});
