@@ -1,6 +1,6 @@
 import type { Escalation, Incident } from '../../core/alerts/incident.ts';
 import { openMembers } from '../../core/alerts/members.ts';
-import type { News, Severity } from '../../core/alerts/news.ts';
+import type { Severity } from '../../core/alerts/news.ts';
 import { kindHasTrait } from '../../core/alerts/news-kinds.ts';
 import { severityRank } from '../../core/alerts/severity.ts';
 import { STORED_ADVICE } from '../../core/alerts/stored-news.ts';
@@ -75,20 +75,10 @@ export function isWorkOfRequest(
 
 /** A drive or a disk that has got better asks for less, which is no reason to notify. */
 function isImprovement({ why, news }: Point, before: Incident): boolean {
-  if (why === 'new' && isLateStart(news, before)) return true;
   if (why !== 'asks' || !kindHasTrait(news.kind, 'levels')) return false;
   const previous = openMembers(before).find(({ incident }) => incident === news.incident);
   return previous !== undefined && severityRank(news.severity) < severityRank(previous.severity);
 }
-
-/** A guest that had not started comes up after all. To post the failover again would announce all its guests anew. */
-const isLateStart = ({ kind, guest, incident, facts }: News, before: Incident): boolean =>
-  kind === 'ha-failover' &&
-  !facts?.error &&
-  !facts?.missingDisks &&
-  before.news.some(
-    (old) => old.incident === incident && old.guest?.vmid === guest?.vmid && kindHasTrait(old.kind, 'failover'),
-  );
 
 const higherSeverity = (one: Severity, other: Severity): Severity =>
   severityRank(other) > severityRank(one) ? other : one;

@@ -21,7 +21,9 @@ async function openDemoSite(): Promise<World> {
 
 /** Lengths of time and times of day depend on how fast this machine is. */
 const withoutTimes = (text: string): string =>
-  text.replace(/(up to|for) \d+ (h|min)( \d+ (min|s))?/g, '$1 N $2').replace(/(\w{3} )?\d\d:\d\d(:\d\d)?/g, 'HH:MM');
+  text
+    .replace(/up to \d+ (h|min)( \d+ (min|s))?/g, 'up to N $1')
+    .replace(/, (for \d+ min( \d+ s)?|since \w{3} \d\d:\d\d)/, ', since HH:MM');
 
 async function cardOfOutage(world: World, node: string): Promise<string> {
   // Each round of checks decides on some buttons.

@@ -3,7 +3,6 @@ import type { News } from '../../../../src/core/alerts/news.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { bold } from '../../../../src/core/text/parts.ts';
 import { incidentOffers } from '../../../../src/incidents/cards/buttons.ts';
-import { judgeNews } from '../../../../src/incidents/notifying/escalation.ts';
 import { drawnCard } from '../../../support/fakes/wording.ts';
 import { cardContext, failover, moved, news, of, T, unreachable } from './failover-samples.ts';
 
@@ -157,14 +156,6 @@ test('an error that all failed starts share is quoted once, and Details has thos
   ]);
   const { details } = drawnCard(of(failedWith(103, 'no pool'), failedWith(104, 'no disk')), cardContext);
   expect(details).toEqual(expect.arrayContaining(['103 a: no pool', '104 a: no disk']));
-});
-
-test('a guest that comes up late is no reason to post the failover again, but a further guest is', () => {
-  const before = of(moved(103, 'a', T - 60), failedWith(104, 'no pool'));
-  const changeBy = (next: News) =>
-    judgeNews(before, { ...before, news: [...before.news, next] }, (T + 900) * 1000).change;
-  expect(changeBy(moved(104, 'a', T - 60, { to: 'ovh2', facts: {} }))).toBeUndefined();
-  expect(changeBy(moved(105, 'b', T - 60))).toMatchObject({ why: 'new' });
 });
 
 test('guests that have moved home are not said to run elsewhere', () => {
