@@ -102,7 +102,9 @@ async function suggestVersions(guest: Guest, context: FileSuggestionContext): Pr
   if ('problem' in path) return [];
   const [own, listed = []] = await Promise.all([
     inTime(() =>
-      remembered(`versions ${typed['path']}`, CURRENT_KEPT_MS, () => listOnNode(guest, path.value, context)),
+      remembered(`versions ${JSON.stringify(path.value)}`, CURRENT_KEPT_MS, () =>
+        listOnNode(guest, path.value, context),
+      ),
     ),
     inTime(() => remembered('backups', CURRENT_KEPT_MS, () => listBackups(guest, context))),
   ]);

@@ -68,7 +68,7 @@ test.each([
 
 test('a picked member who never used the bot is named on every card, and approvers are mentioned at once', async () => {
   const zoe = discord.user('Zoe K');
-  alice.uses('ssh grant', { member: zoe.id, vmid: '103', github: 'zoe-hub', expires: 'never' });
+  alice.uses('ssh grant', { member: zoe.id, vmid: '103', github: 'zoe-hub', for: 'never' });
   await alice.seesRequest('Zoe K');
   await expect.poll(() => onDiscord('Approval needed')?.pings.join()).toContain(discord.user('oscar').id);
   expect(onDiscord('Approval needed')?.pings.join()).not.toContain(discord.user('alice').id);
