@@ -39,7 +39,7 @@ export function repairLines(plan: Plan<RecoverIntent>): readonly CardText[] {
 
 export function unlockAdvice(plan: Plan<RecoverIntent>): CardText {
   const repair = repairLines(plan).length > 0 ? ', change it as Details says' : '';
-  const says = cardText`${commandFor(plan, 'unlock')}${repair}, then ${commandFor(plan, 'start')}`;
+  const says = cardText`${commandFor(plan, 'unlock')}${repair}, then start it.`;
   return nextStep({ id: 'unlock', says, needs: [] });
 }
 

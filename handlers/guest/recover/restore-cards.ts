@@ -8,6 +8,7 @@ import { STARTED_AT_HOME_ROW, STOPPED_RESTORE_ROW } from '../../../src/core/oper
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { inDetails } from '../../../src/core/text/folded.ts';
 import { formatDuration } from '../../../src/core/text/format.ts';
 import { quoted, vmidAndName } from '../../../src/core/text/parts.ts';
 import type { RecoverIntent } from './intent.ts';
@@ -96,7 +97,8 @@ export function whereaboutsLines(plan: Recovery, run: RunRecord): readonly CardT
   if (restore?.state === 'done')
     return [
       `${label} is restored on ${to}, and ${setAside}.`,
-      cardText`Unless it runs, start it: ${commandText('start', { vmid })}. Once ${from} is back, this returns to its own disks: ${goBack}`,
+      cardText`Unless it runs, start it: ${commandText('start', { vmid })}`,
+      inDetails(cardText`Once ${from} is back, this returns to its own disks: ${goBack}`),
     ];
   return [
     `${label} is not restored, and ${setAside}, so that node does not start it.`,

@@ -56,12 +56,13 @@ export function uncheckedMoves({ intent: { to, copy }, target, steps }: Recovery
 export function describeUncheckedMoves(moves: readonly { readonly vmid: number; readonly to: string }[]) {
   const byNode = [...Map.groupBy(moves, ({ to }) => to)];
   const nodes = byNode.map(([node]) => node).join(' or ');
+  if (byNode.length === 0) return { lines: [], code: [] };
+  const ends = byNode.map(
+    ([node, guests]) => `# As root on ${node}:\n${endReceiveLine(guests.map(({ vmid }) => vmid))}`,
+  );
   return {
-    lines:
-      byNode.length > 0
-        ? [`${describeUncheckedReceive(nodes)} First end any, as root there, with the line below.`]
-        : [],
-    code: byNode.map(([node, guests]) => `# As root on ${node}:\n${endReceiveLine(guests.map(({ vmid }) => vmid))}`),
+    lines: [`${describeUncheckedReceive(nodes)} First end any, as root there, with the line below.`],
+    code: [ends.join('\n')],
   };
 }
 

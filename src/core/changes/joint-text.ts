@@ -7,10 +7,11 @@ import type { Plan } from '../plans/plan.ts';
 import { type GuestWithCommand, offerForOthers } from '../plans/some-guests.ts';
 import { guestLabel } from '../pve/guest-label.ts';
 import { cardText, cardTextAsString, joinLines } from '../text/card-text.ts';
-import { codeBlock } from '../text/folded.ts';
+import { codeBlock, inDetails } from '../text/folded.ts';
 import { capitalize, countOf } from '../text/format.ts';
 import { guestPart } from '../text/parts.ts';
 import { sayOnce } from '../text/say-once.ts';
+import { namesOfGuests } from '../text/stated.ts';
 
 /** These functions word the title and the refusal of a request for several guests. */
 
@@ -100,11 +101,17 @@ function describeRefusals(unplanned: readonly RefusedGuest[]): CardText {
   const { refused = [], leftOut = [] } = Object.groupBy(unplanned, (one) =>
     isLeftOut(one.failure) ? 'leftOut' : 'refused',
   );
+  const guests = leftOut.map(asLeftOutGuest);
+  const reasons = describeReasons('Left out', guests);
   const blocks = unplanned.map(asLeftOutGuest).flatMap(rootBlocksOfGuest);
+  // Each such reason has its own way on, and a card has only one step.
+  const areFolded = reasons.length > 1 && guests.some(({ brief }) => brief !== undefined);
+  const names = cardText`Left out: ${namesOfGuests(guests)}. Details says why, and what can be done.`;
   return joinLines([
     ...describeReasons('Refused', refused.map(asLeftOutGuest)),
-    ...describeReasons('Left out', leftOut.map(asLeftOutGuest)),
-    ...(blocks.length > 0 ? ['Details has the lines with which root can do it.', ...blocks] : []),
+    ...(areFolded ? [names, ...reasons.map(inDetails)] : reasons),
+    ...(blocks.length > 0 && !areFolded ? ['Details has the lines with which root can do it.'] : []),
+    ...blocks,
   ]);
 }
 

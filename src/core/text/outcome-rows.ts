@@ -33,7 +33,7 @@ export type Outcome =
   | { readonly is: 'left-to-ha'; readonly isDoubted: boolean }
   | Readonly<{ is: 'starting'; on?: string }>
   /** Without a claim, the loss is unknown. With `mayNotRun`, the row says nothing of the present. */
-  | Readonly<{ is: 'runs-with-loss'; on?: string; loss: LossClaim[]; mayNotRun?: boolean }>
+  | Readonly<{ is: 'runs-with-loss'; on?: string; loss: readonly LossClaim[]; mayNotRun?: boolean }>
   | Readonly<{ is: 'runs'; on?: string }>
   /** Its recovery has failed, and it was started from its own disks again. */
   | Readonly<{ is: 'runs-at-home'; on: string }>

@@ -57,11 +57,7 @@ export function contentOfPlan(request: RequestRecord, preview: PlanPreview, isAl
       ...deciding.map((fact) => factLine(isReason(fact) ? { ...fact, value: [verbatim(reason)] } : fact)),
       ...(plan.notes ?? []),
     ],
-    details: [
-      ...plan.risks.filter(({ isCovered }) => isCovered).map(({ says }) => says),
-      ...otherFacts.filter((fact) => !deciding.includes(fact)).map(factLine),
-      ...details,
-    ],
+    details: [...otherFacts.filter((fact) => !deciding.includes(fact)).map(factLine), ...details],
     hasReason: deciding.some(isReason),
   };
 }

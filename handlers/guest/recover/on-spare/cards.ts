@@ -123,7 +123,7 @@ export function outcomesOnSpare(
     lines: [...sayOnce(lasting, plans.length), ...(againstBoot ? [step ? `${warning} Boot it ${how}` : warning] : [])],
     next: step?.next ?? (againstBoot || stepForLeftOut(guests)),
     offers: step?.offers,
-    code: [...atHome].map(([node, own]) => linesAgainstBoot(node, own).join('\n')),
+    code: againstBoot ? [[...atHome].flatMap(([node, own]) => linesAgainstBoot(node, own)).join('\n')] : [],
     details: [...plans.map(describeSource), ...rootBlocksOf(leftOut)],
   };
 }

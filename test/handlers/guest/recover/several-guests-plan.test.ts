@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
 import { DAY, HOUR, MINUTE } from '../../../../src/core/basics/time-units.ts';
-import { describeLeftOut } from '../../../../src/core/changes/joint-text.ts';
+import { asLeftOut, describeLeftOut, jointRefusal } from '../../../../src/core/changes/joint-text.ts';
+import { Failed, failure } from '../../../../src/core/failure.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
+import { takeOutBlocks, withLinesFolded } from '../../../../src/core/text/folded.ts';
+import { failureCard } from '../../../../src/requests/refusal-cards.ts';
 import { cardOfRecovery, fromBackup, fromReplica, leftOut, recovery } from './joint-recovery.ts';
 
 const linesOf = (...given: Parameters<typeof cardOfRecovery>) =>
@@ -40,4 +43,20 @@ test('a request that has only notes about its left-out guests shows them all', (
   const notes = describeLeftOut([leftOut(103, { rootLines: 'as root on pve1: pct restore 103 x' })]);
   const lines = linesOf([fromBackup(101, HOUR)], { notes });
   for (const words of [...notes, 'From a backup of Wed 09:00, 1 h old: 101 g101']) expect(lines).toContain(words);
+});
+
+test('a request that leaves out every guest names them, and has each reason and root’s line in Details', () => {
+  const refused = (vmid: number, why: string, rootLines?: string) => ({
+    guest: { type: 'lxc', vmid, name: `g${vmid}` } as const,
+    failure: asLeftOut(new Failed(failure('conflict', { what: '', why, next: 'wait', rootLines }))).failure,
+  });
+  const guests = [refused(101, 'It is privileged', 'as root on pve1: a && b'), refused(102, 'It has no backup')];
+  const { lines = [], details = [] } = withLinesFolded(failureCard(jointRefusal(guests, []).failure));
+  expect(lines.map(cardTextAsString)).toEqual([
+    'Left out: 101 g101, 102 g102. Details says why, and what can be done.',
+  ]);
+  expect(takeOutBlocks(details)).toEqual({
+    lines: ['Left out: 101 g101: It is privileged', 'Left out: 102 g102: It has no backup. Next: wait'],
+    code: ['# For CT 101 g101, as root on pve1:\na && b'],
+  });
 });

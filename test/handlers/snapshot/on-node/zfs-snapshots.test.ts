@@ -54,7 +54,7 @@ describe('snapshot rollback with access to the node', () => {
     });
     expect(plan.risks.map(({ code }) => code)).toContain('replication-restarts');
     const card = (commandNamed('snapshot rollback') as ChangeCommand).preview(plan);
-    expect(card.lines).toEqual(['Last successful backup: none found.']);
+    expect(card.lines).toEqual(['The guest is started afterwards.', 'Last successful backup: none found.']);
     expect((await back(seen())).risks.map(({ code }) => code)).not.toContain('replication-restarts');
   });
 
