@@ -1,11 +1,14 @@
+import { CLUSTER_OPTION } from '../commands/registry.ts';
 import type { CommandOffer } from '../core/chat/card.ts';
+import type { Plan } from '../core/plans/plan.ts';
 import { NOT_STARTED_STATES, type RequestRecord } from '../core/plans/request.ts';
 import type { StoredOffer } from '../core/store/store.ts';
 import { ANSWER_NOTICE_PREFIX } from '../messages/notices.ts';
 
 /**
  * A plan may offer the same command with other options, as `destroy` does with a last backup. Whoever takes that has
- * changed their mind, so nobody may still approve the first plan. Other buttons, such as Stop task, only prepare it.
+ * changed their mind, so nobody may still approve the first plan. Other buttons only prepare it or do a part of it, as
+ * Stop task does, or the same command for other guests or in another cluster.
  */
 
 /** A selection of guests may begin with a container in one request, and with a VM in the other. */
@@ -16,20 +19,31 @@ const isSameCommand = (one: string, other: string): boolean =>
 export const ownerOfOffer = ({ notice }: Pick<StoredOffer, 'notice'>): string | undefined =>
   notice.startsWith(ANSWER_NOTICE_PREFIX) ? notice.slice(ANSWER_NOTICE_PREFIX.length) : undefined;
 
-type Asked = Pick<RequestRecord, 'command' | 'requester'>;
+type Asked = Pick<RequestRecord, 'cluster' | 'command' | 'requester'> & {
+  readonly plan: Pick<Plan, 'target'> & { readonly members?: readonly Pick<Plan, 'target'>[] };
+};
+
+const targetsOf = ({ plan }: Asked): string =>
+  (plan.members ?? [plan])
+    .map(({ target }) => target.id)
+    .sort()
+    .join();
 
 /** `accepted` was made by a button on the card of `parent`. */
 export const isWithdrawnBy = (parent: Asked & Pick<RequestRecord, 'state'>, accepted: Asked): boolean =>
   NOT_STARTED_STATES.includes(parent.state) &&
   parent.requester === accepted.requester &&
-  isSameCommand(parent.command, accepted.command);
+  parent.cluster === accepted.cluster &&
+  isSameCommand(parent.command, accepted.command) &&
+  targetsOf(parent) === targetsOf(accepted);
 
 /** What takes the place of a request keeps its set time and its reason. */
 export function asAlternativeTo(
-  request: Pick<RequestRecord, 'command' | 'options'>,
+  request: Pick<RequestRecord, 'cluster' | 'command' | 'options'>,
   offer: CommandOffer,
 ): CommandOffer {
-  if (!isSameCommand(request.command, offer.command)) return offer;
+  const cluster = offer.options[CLUSTER_OPTION] ?? request.cluster;
+  if (cluster !== request.cluster || !isSameCommand(request.command, offer.command)) return offer;
   const { at, reason } = request.options;
   return { ...offer, options: { ...(at && { at }), ...(reason && { reason }), ...offer.options } };
 }
