@@ -9,12 +9,14 @@ import {
   MAX_GUESTS_PER_REQUEST,
   readGuestGroup,
 } from '../../core/commands/guest-selection.ts';
-import { Failed, fail, failure } from '../../core/failure.ts';
+import { Failed, fail, failure, unlessFailed } from '../../core/failure.ts';
 import { findSignOfCluster } from '../../core/pve/sign-of-life.ts';
+import { isAttachedDisk } from '../../core/pve/volumes.ts';
 import { findSpares, recoverOnSpareOffer } from '../../core/recovery/lost-cluster.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { WAS_NOT_RUN } from '../../core/text/common-words.ts';
 import { briefList } from '../../core/text/say-once.ts';
+import { mapWithLimit } from '../../core/waiting/slices.ts';
 import type { ChatParts } from '../dependencies.ts';
 import { type Asker, visibleLastSeen } from './cluster-contents.ts';
 
@@ -50,8 +52,8 @@ export async function toRecoveryOnSpare(
     namesWholeCluster(one, terms) ||
     (mayMeanGuests && parts.memories.isSilent(one.name) && terms.every((term) => guestsNamed(one, term).length > 0));
   const meant = seen.filter((one) => one !== undefined).filter(isMeant);
-  if (meant.length === 0 || (named === undefined && (await namesOwn(view, terms)))) return undefined;
   const silent = meant.filter(({ name }) => parts.memories.isSilent(name));
+  if (meant.length === 0 || (named === undefined && (await namesOwn(view, terms, silent.length > 0)))) return undefined;
   if (silent.length > 1)
     fail('bad-input', {
       what: `${NOT_RUN}: which cluster is lost?`,
@@ -77,9 +79,23 @@ function guestsNamed({ guests }: Pick<Remembered, 'guests'>, term: string): read
   return group ? guestsInGroup(guests, group) : guestsCalled(guests, term);
 }
 
-async function namesOwn(view: VisibleCluster, terms: readonly string[]): Promise<boolean> {
+/** During an outage, a guest of this cluster is meant only if it needs a recovery too. It may be a stopped twin. */
+async function namesOwn(view: VisibleCluster, terms: readonly string[], isOtherSilent: boolean): Promise<boolean> {
   const [guests, nodes] = await Promise.all([view.guests(), view.nodes()]);
-  return terms.some((term) => guestsNamed({ guests }, term).length > 0 || findNodeByName(nodes, term));
+  if (terms.some((term) => findNodeByName(nodes, term))) return true;
+  const own = terms.flatMap((term) => guestsNamed({ guests }, term));
+  if (!isOtherSilent) return own.length > 0;
+  if (own.some(({ node }) => !findNodeByName(nodes, node)?.online)) return true;
+  return (await mapWithLimit(own, (guest) => unlessFailed(() => hasItsDisks(guest, view)))).some((has) => !has);
+}
+
+/** The storage of a failed pool is inactive, fails to answer, or lists nothing once it was made anew. */
+async function hasItsDisks(guest: Guest, view: VisibleCluster): Promise<boolean> {
+  const { volumes } = await view.guestDetailFromConfig(guest);
+  const disks = volumes.filter((volume) => isAttachedDisk(volume) && volume.owner === guest.vmid);
+  const storages = [...new Set(disks.flatMap(({ storage }) => storage ?? []))];
+  const listed = storages.length > 0 ? await view.disksOf(guest, storages) : [];
+  return storages.every((id) => listed.some((volid) => volid.startsWith(`${id}:`)));
 }
 
 /** Whoever asks the lost cluster itself is shown its spares. */

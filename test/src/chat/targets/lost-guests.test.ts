@@ -48,6 +48,8 @@ test.each<[string, string, LastSeenGuest[], RegExp]>([
   expect(await orRefusal(select, ({ why }) => why)).toMatch(expected);
 });
 
+const DISK = 'tank:subvol-100-disk-0';
+
 interface Site {
   readonly options?: Record<string, string>;
   readonly visible?: string[];
@@ -55,15 +57,22 @@ interface Site {
   /** What the cluster that is asked has, or that it does not answer. */
   readonly own?: LastSeenGuest[] | 'no answer';
   readonly sharesBackups?: boolean;
+  readonly has?: 'node down' | 'failed pool' | 'empty pool';
 }
 
 /** Somebody asks the cluster `spare`, whose node is virt2. `prod` and `lab` have the same guests. */
 function read(
   terms: string,
-  { options, visible = ['prod', 'spare'], silent: down = ['prod'], own = [], sharesBackups = true }: Site,
+  { options, visible = ['prod', 'spare'], silent: down = ['prod'], own = [], sharesBackups = true, has }: Site,
 ) {
-  const nodes = own === 'no answer' ? silent : async () => [{ name: 'virt2' }];
-  const view = { name: 'spare', nodes, guests: async () => (own === 'no answer' ? [] : own) };
+  const nodes = own === 'no answer' ? silent : async () => [{ name: 'virt2', online: has !== 'node down' }];
+  const view = {
+    name: 'spare',
+    nodes,
+    guests: async () => (own === 'no answer' ? [] : own.map((one) => ({ ...one, node: 'virt2' }))),
+    guestDetailFromConfig: async () => ({ volumes: [{ key: 'rootfs', volid: DISK, storage: 'tank', owner: 100 }] }),
+    disksOf: has === 'failed pool' ? silent : async () => (has === 'empty pool' ? [] : [DISK]),
+  };
   const place = { type: 'nfs', takesBackups: sharesBackups, settings: { server: 'nas' } };
   const parts = {
     registry: { commands: new Map([['ct recover', commandNamed('ct recover')]]) },
@@ -108,7 +117,10 @@ test.each<[string, string, Site, RegExp]>([
   ['nor beside one that it lacks', 'g100,g999', {}, OWN],
   ['nor with a target, which is for kept disks', 'g100', { options: { target: 'virt2' } }, OWN],
   ['nor with a backup', 'g100', { options: { from: 'latest' } }, OWN],
-  ['a guest that this cluster has too is its own', 'g100,g101', { own: [guest(100)] }, OWN],
+  ['so is one whose twin here needs no recovery', 'g100', { own: [guest(100)] }, /^100 of prod$/],
+  ['a guest that this cluster has too is its own if its node is down', 'g100,g101', { own: [guest(100)], has: 'node down' }, OWN],
+  ['or its pool has failed', 'g100', { own: [guest(100)], has: 'failed pool' }, OWN],
+  ['or was made anew', 'g100', { own: [guest(100)], has: 'empty pool' }, OWN],
   ['unless the lost cluster is named', 'g100', { own: [guest(100)], silent: [], options: { lost: 'PROD' } }, /^100 of prod$/],
   ['of two clusters with that node, the silent one is meant', 'virt1', { visible: THREE }, /of prod$/],
   ['two silent ones need a name', 'virt1', { visible: THREE, silent: THREE.slice(0, 2) }, /lab and prod do not answer/],
