@@ -18,12 +18,12 @@ import { restoredCopyPreview, restoredCopyResult } from './copy-cards.ts';
 import { overwriteProgress, restoredButNotStartedCard } from './early-ends.ts';
 import { restoreInPlacePreview, restoreInPlaceResult } from './in-place-cards.ts';
 import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
-import { findSkippedTwinBackup } from './pick-backup.ts';
+import { findSkippedBackups } from './pick-backup.ts';
 import { planRestoreAsCopy, type RestoreRequest } from './plan-copy.ts';
 import { planRestoreInPlace } from './plan-in-place.ts';
 import { withOldDisksKept } from './set-aside.ts';
 import { assertMayBeInList, withRoomForAll } from './several-guests.ts';
-import { isOfStaleTwin } from './twin-backups.ts';
+import { mayHaveCurrentData } from './twin-backups.ts';
 
 /** Defines `ct restore` and `vm restore`. A copy is planned in `plan-copy.ts`, and `overwrite:yes` in `plan-in-place.ts`. */
 
@@ -64,12 +64,13 @@ async function withTwinRestore(
   const { intent } = plan;
   let twinRestore = context.previous?.intent.twinRestore;
   if (!context.previous) {
-    const newer = await findSkippedTwinBackup({ vmid: guest.vmid, at: intent.at }, intent.node, from, context);
+    const picked = { vmid: guest.vmid, at: intent.at, volid: intent.backup };
+    const skipped = await findSkippedBackups(picked, intent.node, from, context);
+    const newer = skipped.find((backup) => mayHaveCurrentData(backup, context.reader.name));
     const typed = Object.entries(asked).flatMap(([name, value]) =>
       value === undefined ? [] : [[name, asTyped(value)]],
     );
-    if (newer && !isOfStaleTwin(newer))
-      twinRestore = { ...Object.fromEntries(typed), vmid: String(guest.vmid), from: newer.volid };
+    if (newer) twinRestore = { ...Object.fromEntries(typed), vmid: String(guest.vmid), from: newer.volid };
   }
   return twinRestore ? { ...plan, intent: { ...intent, twinRestore } } : plan;
 }

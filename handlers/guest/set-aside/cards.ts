@@ -9,7 +9,7 @@ import { countOf } from '../../../src/core/text/format.ts';
 import { dangersOf, previewCard, resultCard } from '../../cards/change-cards.ts';
 import type { OnwardWay, SetAsideIntent } from './intent.ts';
 
-/** These cards are posted, so they say "the other cluster". Only their buttons know its name. */
+/** These cards are posted, so they say "the other cluster". Only their buttons and commands know its name. */
 
 type AsidePlan = Plan<SetAsideIntent>;
 
@@ -86,11 +86,14 @@ export function resultOfSetAsides(plans: readonly AsidePlan[]): CardWithOffers {
   if (unfinished.length > 0)
     lines.push('Next: finish setting aside, with the button. Until then, each job still backs up the stopped copy.');
   const goes = (way: OnwardWay['way']) => plans.some(({ intent }) => intent.onward?.way === way);
-  if (goes('restore')) lines.push('Next: restore in the other cluster, with the button.');
+  if (goes('restore')) lines.push('Next: restore in the other cluster.');
   if (goes('overwrite'))
     lines.push('Next: overwrite the older copy in the other cluster. That plan has a button for the newer backup.');
   if (goes('fetch')) lines.push('The other cluster has the current copy. The button moves it here, whenever you want.');
-  return { title: '', tone: 'good', lines, offers: [...finishOffers(unfinished), ...onwardOffers(plans)] };
+  const offers = [...finishOffers(unfinished), ...onwardOffers(plans)];
+  // A large backup may end while nobody looks, and the buttons last only an hour.
+  lines.push(...offers.map(({ command, label, options }) => cardText`${label}: ${commandText(command, options)}`));
+  return { title: '', tone: 'good', lines, offers };
 }
 
 function finishOffers(plans: readonly AsidePlan[]): readonly CommandOffer[] {

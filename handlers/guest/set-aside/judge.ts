@@ -1,4 +1,4 @@
-import { mayTwinRun, type Twin } from '../../../src/core/twins/twin.ts';
+import { findNewerTwin, mayTwinRun, type Twin } from '../../../src/core/twins/twin.ts';
 import type { OnwardWay } from './intent.ts';
 import type { RestoreRoute } from './other-clusters.ts';
 
@@ -6,6 +6,7 @@ import type { RestoreRoute } from './other-clusters.ts';
 
 export interface SetAsideQuestion {
   readonly hostsBot: boolean;
+  readonly isRunning: boolean;
   readonly backsUp: boolean;
   readonly twins: readonly Twin[];
   readonly routes: readonly RestoreRoute[];
@@ -24,12 +25,12 @@ export interface SetAsideLeave {
 }
 
 export function judgeSetAside(question: SetAsideQuestion): SetAsideRefusal | SetAsideLeave {
-  const { backsUp, hostsBot, twins } = question;
+  const { backsUp, hostsBot, isRunning, twins } = question;
   if (hostsBot) return { refusal: 'hosts-bot' };
-  const newer = twins.find(({ stale }) => stale === 'here');
+  const newer = findNewerTwin(twins, isRunning);
   if (newer && backsUp) return { refusal: 'stale' };
   const twin = newer ?? twins.find(mayTwinRun) ?? twins[0];
-  if (twin && !backsUp) return leaveToTwin(twin);
+  if (twin && !backsUp) return leaveToTwin(twin, twin === newer, isRunning);
 
   // A twin in a cluster that the asker may not see has no route.
   const ofTwin = question.routes.filter(({ cluster }) => cluster === twin?.cluster);
@@ -46,8 +47,9 @@ export function judgeSetAside(question: SetAsideQuestion): SetAsideRefusal | Set
   return nearest ? { refusal: 'cannot-restore', route: nearest } : { refusal: 'nowhere-to-go' };
 }
 
-function leaveToTwin({ cluster, stale, state }: Twin): SetAsideLeave {
-  const leavesDataBehind = stale !== 'here';
-  const goesOnThere = state === 'runs' || (state === 'stopped' && stale === 'here');
+/** Even a stale twin that runs may have taken work that the other has never seen. */
+function leaveToTwin({ cluster, state }: Twin, isStale: boolean, isRunning: boolean): SetAsideLeave {
+  const leavesDataBehind = isRunning || !isStale;
+  const goesOnThere = state === 'runs' || (state === 'stopped' && isStale);
   return goesOnThere ? { onward: { cluster, way: 'fetch' }, leavesDataBehind } : { leavesDataBehind };
 }

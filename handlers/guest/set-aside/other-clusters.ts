@@ -1,23 +1,25 @@
 import { isOwnBackup } from '../../../src/core/backups/backup-owner.ts';
-import type { BackupStorage } from '../../../src/core/backups/backups.ts';
+import type { ArchivedGuest, BackupStorage } from '../../../src/core/backups/backups.ts';
 import { isSameBackupPlace } from '../../../src/core/backups/same-place.ts';
 import { newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import type { Backup, GuestDetail, VisibleCluster } from '../../../src/core/cluster/cluster.ts';
+import { settingAtNextStart } from '../../../src/core/cluster/guest-settings.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { unlessFailed } from '../../../src/core/failure.ts';
+import { parseCopiedConfig } from '../../../src/core/pve/archived-guest.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
-import { whyNodePathsNeedRoot, whyProxmoxRefusesToken } from '../../../src/core/recovery/needs-root.ts';
+import { isOfAcceptedTwin } from '../../../src/core/twins/backup-maker.ts';
 import { asOptional } from '../../../src/core/waiting/bystanders.ts';
 import { listStoredBackups } from '../../backup/destination/storage.ts';
-import { dataBindMountsOf } from '../bind-mounts.ts';
+import { whySpareRefusesMove } from '../recover/on-spare/move.ts';
 
 /** Reads whether other clusters could restore a guest. Only those that the asker may see are asked. */
 
 export type RestoreObstacle =
-  | { readonly kind: 'silent' | 'number-taken' | 'lacks-storage' | 'lacks-key' | 'not-allowed' }
+  | { readonly kind: 'silent' | 'lacks-storage' | 'lacks-key' | 'not-allowed' }
   /** The user of its storage does not own the backups. */
   | { readonly kind: 'sees-no-backup'; readonly user: string | undefined }
-  | { readonly kind: 'needs-root'; readonly why: string };
+  | { readonly kind: 'needs-root' | 'does-not-fit'; readonly why: string };
 
 export interface RestoreRoute {
   readonly cluster: string;
@@ -36,14 +38,28 @@ export async function readRestoreRoutes(
 ): Promise<readonly RestoreRoute[]> {
   const others = context.clusters.filter(({ name }) => name !== context.reader.name);
   if (others.length === 0) return [];
-  const routes = (await readSharablePlaces(guest, context)).flatMap((source) =>
+  const places = await readSharablePlaces(guest, context);
+  if (places.length === 0) return [];
+  const present = await readPresentConfig(guest, context);
+  const routes = places.flatMap((source) =>
     others.map(async ({ name, reader }): Promise<RestoreRoute> => {
-      const read = async () => ({ obstacle: await findObstacle(guest, source, reader, twinClusters.includes(name)) });
+      const hasTwin = twinClusters.includes(name);
+      const read = async () => ({ obstacle: await findObstacle(guest, present, source, reader, hasTwin) });
       const answer = await unlessFailed(() => asOptional(read));
       return { cluster: name, ...source, obstacle: answer ? answer.obstacle : { kind: 'silent' } };
     }),
   );
   return Promise.all(routes);
+}
+
+/** Its next backup will hold this: a shutdown applies the pending settings. */
+async function readPresentConfig(guest: GuestDetail, { everything }: PlanContext): Promise<ArchivedGuest> {
+  const settings = await everything.settings(guest);
+  const applied = [...settings].flatMap(([key, { now }]) => {
+    const value = guest.status === 'stopped' ? now : settingAtNextStart(settings, key);
+    return value ? [[key, value]] : [];
+  });
+  return parseCopiedConfig(Object.fromEntries(applied));
 }
 
 type Source = Pick<RestoreRoute, 'place' | 'backup'>;
@@ -66,7 +82,8 @@ async function readSharablePlaces(guest: GuestDetail, context: PlanContext): Pro
   return Promise.all(
     chosen.map(async ({ place, storage }) => {
       const stored = await listStoredBackups(guest.vmid, guest.node, storage, context);
-      return { place, backup: newestUsableBackup(stored.filter((one) => isOwnBackup(one) || one.twin)) };
+      const isOfGuest = (one: Backup) => isOwnBackup(one) || (one.twin && !isOfAcceptedTwin(one, everything.name));
+      return { place, backup: newestUsableBackup(stored.filter(isOfGuest)) };
     }),
   );
 }
@@ -75,23 +92,19 @@ const withoutStorage = (volid: string): string => volid.slice(volid.indexOf(':')
 
 async function findObstacle(
   guest: GuestDetail,
+  present: ArchivedGuest,
   { place, backup }: Source,
   other: VisibleCluster,
   hasTwin: boolean,
 ): Promise<RestoreObstacle | undefined> {
   const theirs = (await other.backupStorages()).find((one) => isSameBackupPlace(place, one));
-  const nodes = (await other.nodes()).filter(({ online }) => online);
-  const node = nodes.find(({ name }) => theirs?.nodes?.includes(name) ?? true);
+  const nodes = (await other.nodes()).filter(({ name, online }) => online && (theirs?.nodes?.includes(name) ?? true));
+  const [node] = nodes;
   if (!theirs || !node) return { kind: 'lacks-storage' };
   if (place.encrypted && !theirs.encrypted) return { kind: 'lacks-key' };
-  if (!hasTwin && !(await other.vmidFree(guest.vmid))) return { kind: 'number-taken' };
-  const why =
-    whyProxmoxRefusesToken(guest.type, guest, await other.permissions()) ??
-    whyNodePathsNeedRoot(
-      guest.type,
-      dataBindMountsOf(guest).map(({ key }) => key),
-    );
-  if (why) return { kind: 'needs-root', why };
+  const move = { guest, present, lastBackup: backup, nodes: nodes.map(({ name }) => name), hasTwin };
+  const refusal = await whySpareRefusesMove(move, other);
+  if (refusal) return { kind: refusal.root === 'nothing' ? 'needs-root' : 'does-not-fit', why: refusal.why };
   if (!backup) return undefined;
   const listed = await other.contents(node.name, theirs.id);
   if (!listed.some(({ volid }) => withoutStorage(volid) === withoutStorage(backup.volid)))

@@ -57,8 +57,11 @@ function describeObstacle({ obstacle, place }: RestoreRoute, cluster: string): W
     }
     case 'lacks-key':
       return { why: `${cannotRead}: it lacks their key`, next: `in that cluster, ${howToAddKey(place.id)}` };
-    case 'number-taken':
-      return { why: 'Another guest has its number in the other cluster', next: ONLY_SHUT_DOWN };
+    case 'does-not-fit':
+      return {
+        why: `The other cluster could not take it. ${obstacle.why}`,
+        next: `fix that and ask again. Or, ${ONLY_SHUT_DOWN}`,
+      };
     case 'needs-root':
       return { why: obstacle.why, next: 'shut it down, back it up, and restore it as root in the other cluster' };
     case 'not-allowed':

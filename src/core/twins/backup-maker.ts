@@ -9,12 +9,16 @@ export interface TwinOnStorage extends Pick<ClusterHistory, 'backupWindows' | 'w
   readonly guest: Readonly<GuestHistory>;
   /** With `none` its cluster lacks the storage, and with `reads` no job of it writes there. */
   readonly access: 'none' | 'reads' | 'writes';
+  /** The clusters with whose twin it is an accepted pair. */
+  readonly apartFrom?: readonly string[];
 }
 
 export interface TwinMark {
   readonly maker: 'here' | 'there' | 'unknown';
   /** A `stale` backup lacks what the other twin had written by then. An `unsure` one may. */
   readonly data: 'current' | 'stale' | 'unsure';
+  /** For the guests of these clusters, its maker is a guest in its own right: the pair is accepted. */
+  readonly apartFrom?: readonly string[];
 }
 
 interface MadeBackup {
@@ -36,12 +40,18 @@ export function markTwinBackup(
   const [maker, ...rivals] = possibleMakers(backup, twins);
   if (!maker) return undefined;
   if (rivals.length > 0) return { maker: 'unknown', data: 'unsure' };
+  const { apartFrom = [] } = maker;
   const verdicts = twins
+    .filter((twin) => !apartFrom.includes(twin.cluster))
     .filter((twin) => twin !== maker && existedAt(twin.guest, backup.at, TWIN_MATTERS_FOR))
     .map((twin) => judgeData(maker.guest, twin.guest, backup.at));
   const data = (['stale', 'unsure'] as const).find((verdict) => verdicts.includes(verdict)) ?? 'current';
-  return { maker: maker.cluster === cluster ? 'here' : 'there', data };
+  return { maker: maker.cluster === cluster ? 'here' : 'there', data, ...(apartFrom.length > 0 && { apartFrom }) };
 }
+
+/** Whether the backup is of the other guest of an accepted pair, seen from the guest of `cluster`. */
+export const isOfAcceptedTwin = ({ twin }: { readonly twin?: TwinMark | undefined }, cluster: string): boolean =>
+  twin?.apartFrom?.includes(cluster) === true;
 
 const existedAt = ({ absentUntil, goneAt = Infinity }: Readonly<GuestHistory>, at: number, longer = 0): boolean =>
   absentUntil <= at && at <= goneAt + longer;
@@ -63,10 +73,6 @@ function possibleMakers({ at, vmid, namesCluster }: MadeBackup, twins: readonly 
 
 function judgeData(maker: Readonly<GuestHistory>, twin: Readonly<GuestHistory>, at: number): TwinMark['data'] {
   const stale = findStaleTwin(maker, twin, at);
-  if (stale === 'there') return 'current';
-  if (stale === undefined) return twin.runs.some(({ from }) => from <= at) ? 'unsure' : 'current';
-  // People may have decided for the stale twin, and have gone on working with it.
-  const lastRanAt = ({ runs }: Readonly<GuestHistory>) =>
-    Math.max(0, ...runs.filter(({ from }) => from <= at).map(({ until = at }) => Math.min(until, at)));
-  return lastRanAt(maker) - lastRanAt(twin) > DAY ? 'unsure' : 'stale';
+  if (stale) return stale === 'here' ? 'stale' : 'current';
+  return twin.runs.some(({ from }) => from <= at) ? 'unsure' : 'current';
 }

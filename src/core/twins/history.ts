@@ -13,10 +13,14 @@ export interface GuestRun {
   readonly seenAt: number;
   /** When it was last seen running. A run that lasts has none. */
   until?: number;
+  /** When it was first seen to have ended. That is much later if the bot was off. */
+  endSeenAt?: number;
   /** The guest was out of sight, and has turned out to be still running. */
   readonly wasUnseen?: true;
   /** It is the first run since the guest was created or restored. */
   isFirst?: true;
+  /** When the restore before a first run began. It is written here once a later restore takes its place. */
+  restoredAt?: number;
 }
 
 export interface NetworkMarks {
@@ -36,7 +40,7 @@ export interface GuestHistory {
   goneAt?: number;
   /** Oldest first. */
   runs: GuestRun[];
-  /** The runs before this time were dropped. */
+  /** Runs before this time were dropped. */
   runsSince?: number;
   /** It ran when its node or cluster last answered. */
   isUnseen?: true;
@@ -71,6 +75,16 @@ export type HistoryOf = (cluster: string) => ClusterHistory | undefined;
 
 export const currentRun = ({ runs }: Readonly<GuestHistory>): GuestRun | undefined =>
   runs.at(-1)?.until === undefined ? runs.at(-1) : undefined;
+
+type Restores = Readonly<Pick<GuestHistory, 'absentUntil' | 'restoredAt'>>;
+
+/** Only a restore or a copy makes a twin, so its arrival stands in for a task that monitoring has missed. */
+export const lastRestoreOf = ({ absentUntil, restoredAt = 0 }: Restores, until = Infinity): number | undefined =>
+  Math.max(0, ...[absentUntil, restoredAt].filter((at) => at <= until)) || undefined;
+
+/** When the guest was restored for this run. It is undefined if the run went on with the data of an earlier one. */
+export const restoreBefore = (run: GuestRun, guest: Restores): number | undefined =>
+  run.isFirst && (run.restoredAt ?? lastRestoreOf(guest, run.seenAt));
 
 export function networkMarksOf(setup: Pick<GuestSetup, 'networks'>): NetworkMarks {
   const macsOf = (cards: GuestSetup['networks']) => cards.flatMap(({ mac }) => mac?.toLowerCase() ?? []);

@@ -1,52 +1,66 @@
-import { MINUTE } from '../basics/time-units.ts';
-import type { GuestHistory, GuestRun } from './history.ts';
+import { DAY } from '../basics/time-units.ts';
+import { type GuestHistory, type GuestRun, lastRestoreOf, restoreBefore } from './history.ts';
 
-/** Decides which of two twins has the older data: the one that was down when the other started. */
+/**
+ * Decides which of two twins has the older data. The order in which they start says nothing about that, since a standby
+ * copy may boot a minute before production. Times are epoch seconds.
+ */
 
 export type StaleTwin = 'here' | 'there';
-type Runs = Readonly<Pick<GuestHistory, 'runs' | 'runsSince'>>;
+type Past = Readonly<Pick<GuestHistory, 'runs' | 'runsSince' | 'restoredAt' | 'absentUntil'>>;
 
-/** Of a start that was noticed later than this, nobody knows whether people could reach the other twin. */
-const NOTICED_WITHIN = 15 * MINUTE;
-
-const OTHER = { here: 'there', there: 'here' } as const;
-
-/** Judges as of `at`, in epoch seconds. The result is undefined where both may have data that the other lacks. */
-export function findStaleTwin(here: Runs, there: Runs, at = Infinity): StaleTwin | undefined {
-  const twins = { here, there };
-  const knownSince = Math.max(here.runsSince ?? 0, there.runsSince ?? 0);
-  const starts = (['here', 'there'] as const)
-    .flatMap((twin) => twins[twin].runs.map((run) => ({ twin, run })))
-    .filter(({ run }) => run.seenAt <= at && run.from >= knownSince)
-    .sort((a, b) => a.run.seenAt - b.run.seenAt);
-  let lead: { readonly twin: StaleTwin; readonly since: number } | undefined;
-  // Such a twin has missed the other's work. A start does not bring that back; only a restore does.
-  const overtaken = new Set<StaleTwin>();
-  for (const { twin, run } of starts) {
-    const other = OTHER[twin];
-    if (run.isFirst) overtaken.delete(twin);
-    const kind = kindOfStart(run, twins[other].runs);
-    const hasRunOn = kind === 'resumed' && lead?.twin === other && lead.since > run.from;
-    if (hasRunOn || kind === 'unobserved' || (kind === 'alone' && overtaken.has(twin))) {
-      overtaken.add(twin).add(other);
-      lead = undefined;
-    } else if (kind === 'alone' && lead?.twin !== twin) {
-      // The takeover may be among the runs that were dropped.
-      if (lead || knownSince > 0) overtaken.add(other);
-      lead = { twin, since: run.from };
-    }
-  }
-  return lead && OTHER[lead.twin];
+/** Judges as of `at`. The result is undefined where both may have data that the other lacks. */
+export function findStaleTwin(here: Past, there: Past, at: number): StaleTwin | undefined {
+  if (isLeftBehind(here, there, at)) return 'here';
+  if (isLeftBehind(there, here, at)) return 'there';
+  const [lostHere, lostThere] = [replacedAt(here, there, at), replacedAt(there, here, at)];
+  if (lostHere === lostThere) return undefined;
+  const [stale, twin, other] =
+    lostHere > lostThere ? (['here', here, there] as const) : (['there', there, here] as const);
+  // People may have decided for the stale twin, and have gone on working with it.
+  return (lastRanAloneAt(twin, other, at) ?? 0) > Math.max(lostHere, lostThere) ? undefined : stale;
 }
 
-function kindOfStart(run: GuestRun, otherRuns: readonly GuestRun[]) {
-  if (run.wasUnseen) return 'resumed';
-  const overlapping = otherRuns.filter(
-    ({ from, seenAt, wasUnseen, until = Infinity }) => (wasUnseen ? seenAt : from) <= run.seenAt && until >= run.from,
-  );
-  if (overlapping.length === 0) return 'alone';
-  if (!run.isFirst) return 'beside';
-  if (run.seenAt - run.from > NOTICED_WITHIN) return 'unobserved';
-  // A host may boot between the start of a restored guest and the poll that shows it.
-  return overlapping.every(({ from }) => from > run.from) ? 'alone' : 'beside';
+const runsUpTo = ({ runs }: Past, at: number) => runs.filter(({ from }) => from <= at);
+
+/** A guest that does not answer counts as down, until it turns out to have run all the time. */
+const latestEnd = ({ until, endSeenAt }: GuestRun): number => endSeenAt ?? until ?? Infinity;
+
+const mayHaveRunAt = (run: GuestRun, at: number): boolean =>
+  run.from <= at && (at === run.until || at < latestEnd(run));
+
+/** When `other` was last started from a restore, with `twin` down since before that restore. It is 0 for never. */
+function replacedAt(twin: Past, other: Past, at: number): number {
+  const knownSince = Math.max(twin.absentUntil, twin.runsSince ?? 0);
+  const wasDown = (since: number, start: number) =>
+    since >= knownSince &&
+    twin.runs.every((run, index) => run.from > start || downSince(run, twin.runs[index + 1]) <= since);
+  const takeover = runsUpTo(other, at).findLast((run) => {
+    const restoredAt = restoreBefore(run, other);
+    return restoredAt !== undefined && wasDown(restoredAt, run.from);
+  });
+  return takeover?.from ?? 0;
+}
+
+/** A guest that was never seen down between two runs, as while the bot was off, may have run until the second. */
+function downSince(run: GuestRun, next: GuestRun | undefined): number {
+  return next && next.seenAt <= latestEnd(run) ? next.from : (run.until ?? Infinity);
+}
+
+/** Whether `twin` is stopped, and `other` has run for a day since. A restore may have brought it all of that day. */
+function isLeftBehind(twin: Past, other: Past, at: number): boolean {
+  const stoppedAt = Math.max(0, ...runsUpTo(twin, at).map(latestEnd));
+  const seen = runsUpTo(other, at).map(({ seenAt, until = at }) => ({ seenAt, until: Math.min(until, at) }));
+  const seconds = seen.reduce((sum, { seenAt, until }) => sum + Math.max(0, until - Math.max(seenAt, stoppedAt)), 0);
+  return seconds >= DAY && seen.some(({ until }) => until > (lastRestoreOf(twin, at) ?? 0));
+}
+
+/** The last time up to `at` at which `twin` was seen running, and `other` was not running. */
+export function lastRanAloneAt(twin: Past, other: Past, at: number): number | undefined {
+  for (const { seenAt, until = at } of twin.runs.toReversed()) {
+    let time = Math.min(until, at);
+    for (const run of other.runs.toReversed()) if (mayHaveRunAt(run, time)) time = run.from - 1;
+    if (time >= seenAt) return time;
+  }
+  return undefined;
 }

@@ -18,13 +18,24 @@ export interface Twin {
   readonly state: 'runs' | 'stopped' | 'ran-when-last-seen' | 'stopped-when-last-seen';
   /** Both have a card with the same MAC address plugged in, or that cannot be ruled out. */
   readonly isConnected: boolean;
-  /** Which of the two has the older data. It is undefined where that is unknown, or this cluster never had the guest. */
+  /** Which of the two has the older data. It is undefined where that is unknown, and for an accepted pair. */
   readonly stale: StaleTwin | undefined;
+  /** The later of the two restores, in epoch seconds. Their data has diverged since the backup that it took. */
+  readonly lastRestore?: { readonly of: StaleTwin; readonly at: number } | undefined;
   /** Somebody has said that both may run. */
   readonly isAccepted: boolean;
 }
 
 export const mayTwinRun = ({ state }: Twin): boolean => state === 'runs' || state === 'ran-when-last-seen';
+
+/**
+ * Returns the twin beside which the guest is stale. A verdict ends when the guest runs alone, which monitoring may not have
+ * seen yet.
+ */
+export function findNewerTwin(twins: readonly Twin[], isRunning: boolean): Twin | undefined {
+  if (isRunning && twins.every(({ state }) => state !== 'runs')) return undefined;
+  return twins.find(({ stale }) => stale === 'here');
+}
 
 /** Whether it would be a second copy on the network if the guest ran here too. */
 export const wouldRunTwice = (twin: Twin): boolean => mayTwinRun(twin) && twin.isConnected && !twin.isAccepted;

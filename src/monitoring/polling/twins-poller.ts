@@ -6,7 +6,6 @@ import type { ClusterHistory } from '../../core/twins/history.ts';
 import { mapWithLimit } from '../../core/waiting/slices.ts';
 import type { DetectorMemory } from '../all-detectors/index.ts';
 import { TWINS_ENDPOINT, type TwinsAnswer } from '../conditions/twins/index.ts';
-import type { RunningPair } from '../conditions/twins/news.ts';
 import { judgePair, needsConfig } from '../conditions/twins/pairs.ts';
 import { findRunningTwins } from '../conditions/twins/running-twins.ts';
 import { configEndpoint } from '../detection/guest-configs.ts';
@@ -68,13 +67,21 @@ export class TwinsPoller {
     const history = clusterHistoryIn(memory);
     if (!history) return;
     const namesakes = this.#namesakes(history);
-    memory.world.runningTwins = findRunningTwins(namesakes, () => this.#otherHistories());
+    const elsewhere = [...findRunningTwins(namesakes, () => this.#otherHistories(), this.#now())];
     const running = namesakes.flatMap(({ vmid, guest, twins }) =>
       twins.flatMap((twin) => judgePair(vmid, { cluster, history, guest }, twin) ?? []),
     );
+    const accepted = await this.#readAccepted([
+      ...running.map(({ otherCluster }) => otherCluster),
+      ...elsewhere.flatMap(([, { staleBeside }]) => staleBeside),
+    ]);
+    const verdicts = elsewhere.map(([vmid, { staleBeside }]) => [
+      vmid,
+      { isStaleHere: staleBeside.some((other) => !accepted[other]?.includes(vmid)) },
+    ]);
+    memory.world.runningTwins = verdicts.length > 0 ? Object.fromEntries(verdicts) : undefined;
     const reportedTo = Object.keys(history.reported);
     if (running.length === 0 && reportedTo.length === 0) return;
-    const accepted = await this.#readAccepted(running);
     await this.#tell({
       step: 'compare',
       pairs: running.filter(({ guest, otherCluster }) => !accepted[otherCluster]?.includes(guest.vmid)),
@@ -84,9 +91,9 @@ export class TwinsPoller {
     });
   }
 
-  #otherHistories(): readonly ClusterHistory[] {
+  #otherHistories() {
     const others = this.#clusters.filter((name) => name !== this.#connection.name);
-    return others.flatMap((name) => this.#parts.twins?.historyOf(name) ?? []);
+    return others.map((cluster) => ({ cluster, guests: this.#parts.twins?.historyOf(cluster)?.guests ?? {} }));
   }
 
   #namesakes(own: ClusterHistory | undefined) {
@@ -106,13 +113,13 @@ export class TwinsPoller {
     });
   }
 
-  async #readAccepted(pairs: readonly RunningPair[]): Promise<Record<string, readonly number[]>> {
+  async #readAccepted(others: readonly string[]): Promise<Record<string, readonly number[]>> {
     const { store, clock, log } = this.#parts;
     const cluster = this.#connection.name;
     const kept = { entries: (shelf: string) => store.keptRecords(shelf) };
     const accepted: Record<string, readonly number[]> = {};
     try {
-      for (const other of new Set(pairs.map(({ otherCluster }) => otherCluster)))
+      for (const other of new Set(others))
         accepted[other] = [...(await readAcceptedTwins(kept, [cluster, other], clock.now()))];
     } catch (error) {
       // Monitoring goes on without the store, and in doubt it reports.

@@ -4,6 +4,7 @@ import {
   currentRun,
   type GuestHistory,
   haveCommonMac,
+  lastRestoreOf,
   mayBeTwins,
   type NetworkMarks,
 } from '../../core/twins/history.ts';
@@ -28,10 +29,12 @@ export function isKnownStranger({ network }: TwinQuestion, history: Readonly<Gue
   return !haveCommonMac(network.macs, history.network.macs);
 }
 
+/** `at` is the present, in epoch seconds. */
 export function judgeNamesake(
   guest: TwinQuestion,
   own: Readonly<GuestHistory> | undefined,
   { cluster, lastSeen, history, now, sharesBackups, isAccepted }: Namesake,
+  at: number,
 ): Twin | undefined {
   const network = now?.network ?? history?.network;
   if (!mayBeTwins(guest, { ...lastSeen, network }, sharesBackups)) return undefined;
@@ -41,9 +44,16 @@ export function judgeNamesake(
     node: (now ?? lastSeen).node,
     state: now ? stateNow(now) : stateLastSeen(lastSeen, history),
     isConnected: haveCommonMac(connectedMacs, network?.connectedMacs ?? connectedMacs),
-    stale: own && history && findStaleTwin(own, history),
+    stale: own && history && !isAccepted ? findStaleTwin(own, history, at) : undefined,
+    lastRestore: findLastRestore(own, history),
     isAccepted,
   };
+}
+
+function findLastRestore(...twins: readonly (Readonly<GuestHistory> | undefined)[]): Twin['lastRestore'] {
+  const [here = 0, there = 0] = twins.map((twin) => twin && lastRestoreOf(twin));
+  if (here === there) return undefined;
+  return here > there ? { of: 'here', at: here } : { of: 'there', at: there };
 }
 
 const stateNow = ({ status }: Pick<Guest, 'status'>) => (status === 'stopped' ? 'stopped' : 'runs');

@@ -1,7 +1,9 @@
-import type { Card, CardDecision } from '../../core/chat/card.ts';
+import type { Card, CardDecision, CardTextPart } from '../../core/chat/card.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
+import { ALL_CLUSTERS } from '../../core/commands/command.ts';
 import { redactHiddenGuestsInJson, visibilityOfRequester } from '../../core/people/guest-visibility.ts';
 import { type RequestRecord, RUNNING_STATES } from '../../core/plans/request.ts';
+import { cardTextParts, commandText } from '../../core/text/card-text.ts';
 
 export function decisionOf(
   { actor, cluster, id, state, votes }: RequestRecord,
@@ -18,6 +20,18 @@ export function decisionOf(
 export function withoutHiddenGuests(card: Card, { plan }: RequestRecord): Card {
   const { actions: _buttons, ...words } = card;
   return { ...card, ...redactHiddenGuestsInJson(words, visibilityOfRequester(plan)) };
+}
+
+/** A result may print a command for another cluster. A channel that may not learn its name gets a gap to fill in. */
+export function withoutUnknownClusters<C extends Card>(card: C, mayName: (cluster: string) => boolean): C {
+  const inPart = (part: CardTextPart): readonly CardTextPart[] => {
+    if (typeof part === 'string' || !('command' in part) || !('options' in part)) return [part];
+    const { cluster } = part.options;
+    if (cluster === undefined || cluster === ALL_CLUSTERS || mayName(cluster)) return [part];
+    return cardTextParts(commandText(part.command, { ...part.options, cluster: '…' }));
+  };
+  const lines = card.lines?.map((line) => (typeof line === 'string' ? line : line.flatMap(inPart)));
+  return lines ? { ...card, lines } : card;
 }
 
 /** Any reply may be the first one, which starts the thread. The title of the plan stays true whatever becomes of it. */

@@ -8,6 +8,7 @@ import { asOptional } from '../../../../src/core/waiting/bystanders.ts';
 import { takesBackups } from '../../backups.ts';
 import { readArchivedGuest } from '../../restore/archive.ts';
 import { isBackupOfType } from '../../restore/pick-backup.ts';
+import { findPassedOver, MAX_OPENED, mayHaveCurrentData } from '../../restore/twin-backups.ts';
 
 /** Finds the backup from which a spare restores another cluster's guest. */
 
@@ -16,24 +17,24 @@ export interface SpareSource {
   readonly archived: ArchivedGuest;
   /** Each can read it. */
   readonly nodes: readonly string[];
-  /** A newer one was passed over. */
+  /** A newer one is damaged, or may be. */
   readonly skipsNewer: boolean;
+  /** Newer ones that a twin has made. */
+  readonly passedOver: readonly Backup[];
 }
-
-/** Each costs a call. Several clusters may keep backups under one number. */
-const MOST_OPENED = 17;
 
 /** Orders the backups of one number, the best first. `approved` stays the best, though there may be a newer one by now. */
 export function rankSpareBackups(
   type: Guest['type'],
   backups: readonly Backup[],
+  home: string,
   approved?: string,
 ): readonly Backup[] {
   const usable = backups
     .filter((backup) => isBackupOfType(type, backup))
     .filter((backup) => mayBeIntactBackup(backup) && !backup.failedToUnpack)
     .filter((backup) => !hasSafetyMark(backup))
-    .filter(({ twin }) => twin?.data !== 'stale')
+    .filter((backup) => mayHaveCurrentData(backup, home))
     // The spare's own job goes on backing up a standby copy, whose data is old.
     .filter(({ twin }) => twin?.maker !== 'here' || twin.data === 'current');
   const rank = (backup: Backup) => (backup.volid === approved ? 2 : Number(isIntactBackup(backup)));
@@ -49,15 +50,18 @@ export async function readSpareSource(
 ): Promise<SpareSource> {
   const { listed, unread } = await listBackups(guest.vmid, reader);
   const backups = [...listed.keys()];
-  const ranked = rankSpareBackups(guest.type, backups, approved);
-  for (const backup of ranked.slice(0, MOST_OPENED)) {
+  const ranked = rankSpareBackups(guest.type, backups, home, approved);
+  for (const backup of ranked.slice(0, MAX_OPENED)) {
     const nodes = listed.get(backup) ?? [];
     const archived = await readArchivedGuest(guest, backup, nodes[0] ?? '', { reader });
     const question = { ...guest, name: archived.name ?? '', network: networkMarksOf(archived.setup) };
     const twins = (await reader.twinsOf?.(question)) ?? [];
     if (!twins.some(({ cluster }) => cluster === home)) continue;
     const skipsNewer = backups.some((one) => one.at > backup.at && !isIntactBackup(one));
-    return { backup, archived, nodes, skipsNewer };
+    // The others that are newer were opened above, and are of other guests.
+    const unranked = backups.filter((one) => one.at > backup.at && !ranked.includes(one) && !hasSafetyMark(one));
+    const passedOver = await findPassedOver(unranked, home, async () => false);
+    return { backup, archived, nodes, skipsNewer, passedOver };
   }
   if (unread.length > 0)
     return throwRefusal('unavailable', {

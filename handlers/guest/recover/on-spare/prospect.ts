@@ -17,7 +17,7 @@ import { judgeOnSpare, type SpareRefusal } from './judge.ts';
 
 export interface SpareProspect extends SpareSource {
   readonly places: readonly PossiblePlace[];
-  /** Its own copy on the spare. */
+  /** Its own copy on the spare, or the empty VM of a failed restore. */
   readonly twin: GuestDetail | undefined;
   readonly refusal: SpareRefusal | undefined;
 }
@@ -30,6 +30,18 @@ export async function readSpareProspect(
   approvedBackup?: string,
 ): Promise<SpareProspect> {
   const source = await readSpareSource(guest, home, reader, approvedBackup);
+  const { places, ...facts } = await readSpareFacts(guest, source, reader);
+  return {
+    ...source,
+    places,
+    refusal: judgeOnSpare(facts),
+    twin: typeof facts.holder === 'object' ? facts.holder : undefined,
+  };
+}
+
+type Source = Pick<SpareSource, 'archived' | 'backup' | 'nodes'>;
+
+export async function readSpareFacts(guest: Guest, source: Source, reader: ClusterReader) {
   const { archived, backup } = source;
   const [holder, places, takenAddress, rights, numberRule] = await Promise.all([
     readHolder(guest, source, reader),
@@ -49,19 +61,23 @@ export async function readSpareProspect(
     numberRule,
     rights: rights ?? new Map(),
   });
-  const refusal = judgeOnSpare({ holder, comeback, takenAddress, obstacles: places.map(({ obstacle }) => obstacle) });
-  return { ...source, places, refusal, twin: typeof holder === 'object' ? holder : undefined };
+  return { holder, comeback, takenAddress, places, obstacles: places.map(({ obstacle }) => obstacle) } as const;
 }
 
-async function readHolder({ type, vmid }: Guest, { archived }: SpareSource, reader: ClusterReader) {
+/** That is all that a failed restore leaves of a VM. One that is still being restored has a lock. */
+export const isEmptyVm = ({ lock, networks, status, type, volumes }: GuestDetail): boolean =>
+  type === 'qemu' && status === 'stopped' && !lock && volumes.length + networks.length === 0;
+
+async function readHolder({ type, vmid }: Guest, { archived }: Source, reader: ClusterReader) {
   const listed = (await reader.guests()).find((one) => one.vmid === vmid);
   if (!listed) return (await reader.vmidFree(vmid)) ? 'nobody' : 'stranger';
   if (listed.type !== type) return 'stranger';
   const detail = await reader.guestDetail(listed);
+  if (isEmptyVm(detail)) return detail;
   return haveCommonMac(networkMarksOf(detail).macs, networkMarksOf(archived.setup).macs) ? detail : 'stranger';
 }
 
-async function readPlaces({ type }: Guest, source: SpareSource, reader: ClusterReader) {
+async function readPlaces({ type }: Guest, source: Source, reader: ClusterReader) {
   const { setup } = source.archived;
   const nodes = await reader.nodes();
   const memory = arrivingGuest({ type }, setup, true).memoryTotal ?? 0;
@@ -86,7 +102,7 @@ async function readPlaces({ type }: Guest, source: SpareSource, reader: ClusterR
 }
 
 /** A stopped guest takes no address, and the checks of the plan warn of one that starts at boot. */
-async function findTakenAddress({ vmid }: Guest, { archived }: SpareSource, reader: ClusterReader) {
+async function findTakenAddress({ vmid }: Guest, { archived }: Source, reader: ClusterReader) {
   const cards = archived.setup.networks.filter(({ ip, linkDown }) => canonicalIp(ip) && !linkDown);
   if (cards.length === 0) return undefined;
   const running = (await reader.guests()).filter((one) => one.vmid !== vmid && one.status === 'running');

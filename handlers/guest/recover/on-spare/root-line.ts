@@ -40,11 +40,11 @@ export function nthFreeVmid(first: number, used: ReadonlySet<number>, rank: numb
   }
 }
 
-/** The host has started its guests by the time that somebody can log in. One that still runs keeps its config. */
+/** The host may still be starting its guests, one by one. While any of them runs, all keep their configs. */
 export function keepFromBootingLine(guests: readonly Pick<Guest, 'type' | 'vmid' | 'node'>[]): string {
   const stops = [...Map.groupBy(guests, ({ type }) => GUEST_TOOL[type])].map(
     ([tool, own]) =>
-      `for v in ${own.map(({ vmid }) => vmid).join(' ')}; do ${tool} stop $v; ${tool} status $v | grep -q stopped || exit; done`,
+      `for v in ${own.map(({ vmid }) => vmid).join(' ')}; do ${tool} stop $v; ${tool} status $v | grep -q stopped || { echo "NOT done: type this again"; exit; }; done`,
   );
   return `(${[...stops, setAsideLine(guests)].join('; ')})`;
 }

@@ -27,6 +27,7 @@ export interface SpareWork extends Pick<SpareSource, 'archived' | 'backup'> {
 export interface StoppedTwin {
   readonly aside: SetAside;
   readonly volumes: readonly Volume[];
+  readonly pool?: string | undefined;
   readonly oldDriveRemoval: PlannedStep | undefined;
 }
 
@@ -42,9 +43,9 @@ function unpackStep(work: SpareWork): PlannedStep<ApiCall> {
   const { archived, backup, description, guest, lostIn, twin } = work;
   const { node, pool, type, vmid } = guest;
   // The number of a twin is in its pool already.
-  const joins = pool !== undefined && !twin && { pool };
+  const joins = pool !== undefined && twin?.pool === undefined && { pool };
   const params = { ...storageParameters(work), description: `${description}\n${RUN_MARKER}`, start: 0, ...joins };
-  const plain = restoreStep({ ...guest, protection: archived.setup.protection }, backup.volid, params);
+  const plain = restoreStep({ ...guest, protection: archived.setup.protection }, backup.volid, params, archived.disks);
   const step = archived.notes ? withNotesOf(backup.volid, node, plain) : plain;
   return { ...step, probe: { kind: 'guest-restored', node, type, vmid, lostIn, ...(twin && { isRecovery: true }) } };
 }

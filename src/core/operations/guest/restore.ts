@@ -1,3 +1,4 @@
+import type { ArchivedDisk } from '../../backups/backups.ts';
 import { asText } from '../../basics/json.ts';
 import { toMs } from '../../basics/time-units.ts';
 import { createChange, WHEN_RESTORED } from '../../changes/common-changes.ts';
@@ -38,14 +39,17 @@ const backupIn = (given: StoredCall['given']): string => String(given['ostemplat
  * Restores a backup as a new guest under an explicit vmid, which is why Proxmox refuses a second one (Proxmox VE 8.4 and
  * 9.2). `params` hold the description with our marker: the undo destroys only what carries it. A restore that was killed
  * leaves a guest without it, so `byHand` names what to type. A guest that gets the `protection` of its backup cannot be
- * destroyed until that is cleared.
+ * destroyed until that is cleared. Without `storage` in `params`, the `disks` of the backup return to their own storages.
  */
 export function restoreStep(
   guest: GuestRef & { readonly protection?: boolean | undefined },
   volid: string,
   params: ApiCall['params'],
+  disks: readonly ArchivedDisk[] = [],
 ): PlannedStep<ApiCall> {
   const { node, protection, type, vmid } = guest;
+  const given = params['storage'];
+  const storages = given === undefined ? disks.flatMap(({ storage }) => storage ?? []) : [asText(given)];
   const tool = GUEST_TOOL[type];
   return {
     name: 'restore',
@@ -62,7 +66,7 @@ export function restoreStep(
       `ssh root@${node} ${tool} unlock ${vmid}`,
       ...(protection ? [`ssh root@${node} ${tool} set ${vmid} --protection 0`] : []),
       type === 'qemu' ? destroyUnlessDisksTakenIn(guest) : `ssh root@${node} pct destroy ${vmid} --purge 1`,
-      `ssh root@${node} pvesm list ${asText(params['storage'])} --vmid ${vmid}`,
+      ...[...new Set(storages)].map((storage) => `ssh root@${node} pvesm list ${storage} --vmid ${vmid}`),
     ],
   };
 }

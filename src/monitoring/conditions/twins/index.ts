@@ -48,9 +48,9 @@ export const twinsDetector = defineCondition<Memory, ToldPairs>({
     if (memory.history && answer.status === 200) record(memory.history, answer, world);
     return undefined;
   },
-  passTime({ history }, { world }) {
+  passTime({ history }, { at, world }) {
     if (!history || !world.isSilent) return undefined;
-    for (const guest of Object.values(history.guests)) loseSightOf(guest, history.listedAt);
+    for (const guest of Object.values(history.guests)) loseSightOf(guest, history.listedAt, at);
     return undefined;
   },
 });
@@ -89,7 +89,9 @@ function assess(
   const compared = answer.step === 'compare' ? answer : undefined;
   const groups = Map.groupBy(compared?.pairs ?? [], (pair) => `${pair.otherCluster} ${pair.wasFoundRunning}`);
   return {
-    troubles: [...groups.values()].map(([first, ...more]) => troubleOfPairs([first!, ...more], world.cluster)),
+    troubles: [...groups.values()].map(([first, ...more]) =>
+      troubleOfPairs([first!, ...more], world.cluster, world.limits.zone),
+    ),
     isUnknown: (key) => compared?.unknown.includes(open[key]?.told?.otherCluster ?? '') ?? false,
     endOf({ otherCluster, vmids }) {
       const guests = vmids.map((vmid) => ({ vmid, name: world.guests[vmid]?.name }));

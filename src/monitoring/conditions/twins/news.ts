@@ -1,7 +1,8 @@
 import { worded } from '../../../core/alerts/advice.ts';
 import type { GuestName } from '../../../core/alerts/news.ts';
 import type { CardText, CommandOffer } from '../../../core/chat/card.ts';
-import { cardText } from '../../../core/text/card-text.ts';
+import { cardText, cardTextAsString } from '../../../core/text/card-text.ts';
+import { timePart } from '../../../core/text/parts.ts';
 import { twinsAlertKey } from '../../../core/twins/accepted.ts';
 import type { StaleTwin } from '../../../core/twins/stale.ts';
 import { guestList } from '../../detection/guest-names.ts';
@@ -15,10 +16,17 @@ export interface RunningPair {
   readonly otherCluster: string;
   readonly otherNode: string;
   readonly stale: StaleTwin | undefined;
+  readonly times: Readonly<Record<StaleTwin, TwinTimes>>;
   /** Both ran before the bot looked for twins, so they may be meant to. */
   readonly wasFoundRunning: boolean;
   /** The node or cluster of one of them has stopped answering. */
   readonly isUnseen: boolean;
+}
+
+/** What people need to choose between two twins, in epoch seconds. Each is undefined if monitoring has not seen it. */
+interface TwinTimes {
+  readonly restoredAt: number | undefined;
+  readonly aloneAt: number | undefined;
 }
 
 export interface ToldPairs {
@@ -30,12 +38,12 @@ export interface ToldPairs {
 type Pairs = readonly [RunningPair, ...RunningPair[]];
 
 /** All pairs have the same other cluster, and were all found running or none. */
-export function troubleOfPairs(pairs: Pairs, cluster: string): Trouble<ToldPairs> {
+export function troubleOfPairs(pairs: Pairs, cluster: string, zone: string): Trouble<ToldPairs> {
   const [{ otherCluster, wasFoundRunning }] = pairs;
   const guests = pairs.map(({ guest }) => guest);
   const vmids = guests.map(({ vmid }) => vmid);
   const nodes = [...new Set(pairs.map(({ otherNode }) => otherNode))].join(', ');
-  const offersHere = staleTwinOffers(pairs, 'here', cluster);
+  const offersHere = staleTwinOffers(pairs, 'here', cluster, cluster);
   return {
     key: `${twinsAlertKey(otherCluster)}${wasFoundRunning ? '/found' : ''}`,
     told: {
@@ -46,17 +54,17 @@ export function troubleOfPairs(pairs: Pairs, cluster: string): Trouble<ToldPairs
     ...(wasFoundRunning ? { severity: 'warning', isQuiet: true } : { severity: 'critical' }),
     guests,
     parts: vmids.map(String),
-    ...wordPairs(pairs, cluster, 'another cluster', 'the other cluster'),
-    offers: offersHere,
+    ...wordPairs(pairs, cluster, 'another cluster', 'the other cluster', zone),
+    offers: [...offersHere, ...staleTwinOffers(pairs, 'there', otherCluster, 'the other cluster')],
     namingOtherCluster: {
       cluster: otherCluster,
-      ...wordPairs(pairs, cluster, `${otherCluster} (${nodes})`, otherCluster),
-      offers: [...offersHere, ...staleTwinOffers(pairs, 'there', otherCluster)],
+      ...wordPairs(pairs, cluster, `${otherCluster} (${nodes})`, otherCluster, zone),
+      offers: [...offersHere, ...staleTwinOffers(pairs, 'there', otherCluster, otherCluster)],
     },
   };
 }
 
-function wordPairs(pairs: Pairs, cluster: string, introduced: string, other: string) {
+function wordPairs(pairs: Pairs, cluster: string, introduced: string, other: string, zone: string) {
   const [{ wasFoundRunning }] = pairs;
   const listOf = (some: readonly RunningPair[], limit?: number) =>
     guestList(
@@ -68,7 +76,7 @@ function wordPairs(pairs: Pairs, cluster: string, introduced: string, other: str
     return some.length > 0 ? [say(listOf(some))] : [];
   };
   const staleIn = (place: string) => (guests: CardText) =>
-    cardText`Stale in ${place}: ${guests}. Each was down there when its twin started.`;
+    cardText`Stale in ${place}: ${guests}. Each was down there while its twin took over.`;
   const lines: CardText[] = [
     wasFoundRunning
       ? 'The copies have the same number and MAC address, and both ran before the bot looked. That is harmless on separate networks.'
@@ -76,6 +84,7 @@ function wordPairs(pairs: Pairs, cluster: string, introduced: string, other: str
     ...lineAbout('here', staleIn(cluster)),
     ...lineAbout('there', staleIn(other)),
     ...lineAbout(undefined, (guests) => cardText`Which copy has the newer data? The bot cannot tell for ${guests}.`),
+    ...describeUndecided(pairs, { here: cluster, there: other }, zone),
   ];
   if (pairs.some(({ isUnseen }) => isUnseen)) lines.push('One side does not answer now, and its copies may still run.');
   const choice = pairs.every(({ stale }) => stale) ? 'the stale copies' : 'the copies with the older data';
@@ -84,16 +93,32 @@ function wordPairs(pairs: Pairs, cluster: string, introduced: string, other: str
   return worded(title, lines, { id: 'stop-one', says, needs: [] });
 }
 
+/** Guests that have the same times to the minute, as after a boot, share a line. */
+function describeUndecided(pairs: Pairs, places: Readonly<Record<StaleTwin, string>>, zone: string): CardText[] {
+  const describe = ({ times }: RunningPair, place: StaleTwin) => {
+    const { aloneAt, restoredAt } = times[place];
+    const restored = restoredAt ? cardText`restored ${timePart(restoredAt, zone)}` : 'no restore seen';
+    const alone = aloneAt ? cardText`last ran alone ${timePart(aloneAt, zone)}` : 'not seen running alone';
+    return cardText`In ${places[place]}: ${restored}, ${alone}.`;
+  };
+  const ofBoth = (pair: RunningPair) => cardText`${describe(pair, 'here')} ${describe(pair, 'there')}`;
+  const undecided = pairs.filter(({ stale }) => !stale);
+  return [...Map.groupBy(undecided, (pair) => cardTextAsString(ofBoth(pair))).values()].map((alike) => {
+    const guests = alike.map(({ guest }) => guest);
+    return cardText`${guestList(guests)}. ${ofBoth(alike[0]!)}`;
+  });
+}
+
 /**
  * Where nobody knows which twin is stale, each cluster gets a button, and people choose. A button that names its cluster
  * works in the channel of the other.
  */
-function staleTwinOffers(pairs: Pairs, place: StaleTwin, cluster: string): CommandOffer[] {
+function staleTwinOffers(pairs: Pairs, place: StaleTwin, cluster: string, called: string): CommandOffer[] {
   const vmidsOf = (stale: RunningPair['stale']) =>
     pairs.flatMap((pair) => (pair.stale === stale ? pair.guest.vmid : []));
-  const ofStale = setAsideOffers(vmidsOf(place), `Set aside the stale copies in ${cluster}`, cluster);
+  const ofStale = setAsideOffers(vmidsOf(place), `Set aside the stale copies in ${called}`, cluster);
   return [
     ...ofStale.map((offer): CommandOffer => ({ ...offer, style: 'primary' })),
-    ...setAsideOffers(vmidsOf(undefined), `Set aside the copies in ${cluster}`, cluster),
+    ...setAsideOffers(vmidsOf(undefined), `Set aside the copies in ${called}`, cluster),
   ];
 }

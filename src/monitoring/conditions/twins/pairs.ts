@@ -1,6 +1,12 @@
 import { MINUTE } from '../../../core/basics/time-units.ts';
-import { type ClusterHistory, currentRun, type GuestHistory, haveCommonMac } from '../../../core/twins/history.ts';
-import { findStaleTwin } from '../../../core/twins/stale.ts';
+import {
+  type ClusterHistory,
+  currentRun,
+  type GuestHistory,
+  haveCommonMac,
+  lastRestoreOf,
+} from '../../../core/twins/history.ts';
+import { findStaleTwin, lastRanAloneAt } from '../../../core/twins/stale.ts';
 import type { RunningPair } from './news.ts';
 
 /** Decides whether two twins both run, and which of their clusters reports that. Times are epoch seconds. */
@@ -18,7 +24,8 @@ export function judgePair(vmid: number, here: TwinInCluster, there: TwinInCluste
   const [run, otherRun] = [here.guest.runs.at(-1), there.guest.runs.at(-1)];
   if (!run || !otherRun || !mayRun(here) || !mayRun(there)) return undefined;
   if (!haveCommonMac(connectedMacs(here), connectedMacs(there))) return undefined;
-  const stale = findStaleTwin(here.guest, there.guest);
+  const at = Math.max(here.history.listedAt, there.history.listedAt);
+  const stale = findStaleTwin(here.guest, there.guest, at);
   if (!isReportedBy(here, there)) {
     if (isReportedBy(there, here) || !isSeenRunningAt(here, otherRun.from) || !isSeenRunningAt(there, run.from))
       return undefined;
@@ -27,11 +34,16 @@ export function judgePair(vmid: number, here: TwinInCluster, there: TwinInCluste
     if (stale ? stale === 'there' : !isLater) return undefined;
   }
   const { type, name } = here.guest;
+  const timesOf = ({ guest }: TwinInCluster, other: TwinInCluster) => ({
+    restoredAt: lastRestoreOf(guest),
+    aloneAt: lastRanAloneAt(guest, other.guest, at),
+  });
   return {
     guest: { vmid, type, name },
     otherCluster: there.cluster,
     otherNode: there.guest.node,
     stale,
+    times: { here: timesOf(here, there), there: timesOf(there, here) },
     wasFoundRunning: Math.max(run.from, otherRun.from) < Math.max(here.history.since, there.history.since),
     isUnseen: here.guest.isUnseen === true || there.guest.isUnseen === true,
   };

@@ -1,6 +1,12 @@
 import type { DetectorWorld } from '../../../core/alerts/news.ts';
 import { DAY, MINUTE } from '../../../core/basics/time-units.ts';
-import { type BackupWindow, currentRun, type GuestHistory, type NetworkMarks } from '../../../core/twins/history.ts';
+import {
+  type BackupWindow,
+  currentRun,
+  type GuestHistory,
+  type NetworkMarks,
+  restoreBefore,
+} from '../../../core/twins/history.ts';
 import type { GuestRow } from '../../detection/resources.ts';
 import { type StartedTask, taskSucceededAt, tasksListedSince } from '../../detection/task-rows.ts';
 
@@ -49,7 +55,7 @@ export function recordGuests(history: RecordedHistory, rows: readonly GuestRow[]
     if (guest.goneAt !== undefined && at - guest.goneAt > GONE_KEPT_FOR) delete history.guests[vmid];
     const isThere = vmid in world.guests && !world.guests[vmid]?.template && !isSetAside(vmid) && !left.has(vmid);
     if (isThere || guest.goneAt !== undefined) continue;
-    endRun(guest, history.listedAt);
+    endRun(guest, history.listedAt, at);
     delete guest.isUnseen;
     guest.goneAt = at;
     history.edition += 1;
@@ -68,8 +74,10 @@ function admit(history: RecordedHistory, { vmid, type, name, node, lock }: Guest
     history.guests[vmid] = guest;
     history.edition += 1;
   } else if (isBack) {
+    // It may be back on the disks that it had. Only the task of a restore says that its data is new.
     delete guest.goneAt;
-    markRestored(history, guest, history.listedAt);
+    delete guest.network;
+    history.edition += 1;
   }
   guest.name = name ?? guest.name;
   guest.node = node;
@@ -78,7 +86,7 @@ function admit(history: RecordedHistory, { vmid, type, name, node, lock }: Guest
 
 function recordState({ listedAt }: RecordedHistory, guest: GuestHistory, row: GuestRow, at: number): void {
   const { status, lock, uptime = 0 } = row;
-  if (!status || status === 'unknown') return void loseSightOf(guest, listedAt);
+  if (!status || status === 'unknown') return void loseSightOf(guest, listedAt, at);
   const last = guest.runs.at(-1);
   const wasRunning = currentRun(guest) !== undefined || guest.isUnseen;
   // For its backup, Proxmox starts the QEMU of a stopped VM, but not the VM.
@@ -86,26 +94,39 @@ function recordState({ listedAt }: RecordedHistory, guest: GuestHistory, row: Gu
   const from = at - uptime;
   const isSameStart = last && wasRunning && (uptime === 0 || from - last.from <= SAME_START_WITHIN);
   if (isRunning && isSameStart && !guest.isUnseen) return;
-  endRun(guest, listedAt);
+  endRun(guest, listedAt, at);
   delete guest.isUnseen;
   if (!isRunning) return;
   const isFirst = !last || last.seenAt <= (guest.restoredAt ?? 0);
   if (isSameStart) guest.runs.push({ from: last.from, seenAt: at, wasUnseen: true });
   else guest.runs.push({ from, seenAt: at, ...(isFirst && { isFirst }) });
-  if (guest.runs.length > MAX_RUNS) guest.runsSince = guest.runs.shift()?.until;
+  if (guest.runs.length > MAX_RUNS) dropOldestRun(guest);
 }
 
-function endRun(guest: GuestHistory, lastSeenAt: number): void {
+/** The start after the last restore stays, since it may have made a twin stale. */
+function dropOldestRun(guest: GuestHistory): void {
+  const index = guest.runs.findLastIndex((run) => restoreBefore(run, guest)) === 0 ? 1 : 0;
+  const [dropped] = guest.runs.splice(index, 1);
+  guest.runsSince = Math.max(guest.runsSince ?? 0, dropped?.until ?? 0);
+}
+
+function endRun(guest: GuestHistory, lastSeenAt: number, at: number): void {
   const run = currentRun(guest);
-  if (run) run.until = lastSeenAt;
+  if (!run) return;
+  run.until = lastSeenAt;
+  run.endSeenAt = at;
 }
 
-export function loseSightOf(guest: GuestHistory, lastSeenAt: number): void {
+export function loseSightOf(guest: GuestHistory, lastSeenAt: number, at: number): void {
   if (currentRun(guest)) guest.isUnseen = true;
-  endRun(guest, lastSeenAt);
+  endRun(guest, lastSeenAt, at);
 }
 
 function markRestored(history: RecordedHistory, guest: GuestHistory, at: number): void {
+  for (const run of guest.runs) {
+    const earlier = run.seenAt <= at ? restoreBefore(run, guest) : undefined;
+    if (earlier) run.restoredAt = earlier;
+  }
   guest.restoredAt = at;
   // A restore that starts its guest is known to have worked only after that start.
   const next = guest.runs.find(({ seenAt }) => seenAt > at);

@@ -1,4 +1,3 @@
-import type { DetectorWorld } from '../../../core/alerts/news.ts';
 import { type ClusterHistory, currentRun, type GuestHistory, mayBeTwins } from '../../../core/twins/history.ts';
 import { findStaleTwin } from '../../../core/twins/stale.ts';
 
@@ -8,23 +7,33 @@ export interface GuestWithNamesake {
   readonly vmid: number;
   readonly guest: Readonly<GuestHistory>;
   /** Those that have its MAC address. */
-  readonly twins: readonly { readonly guest: Readonly<GuestHistory> }[];
+  readonly twins: readonly TwinIn[];
 }
 
+interface TwinIn {
+  readonly cluster: string;
+  readonly guest: Readonly<GuestHistory>;
+}
+
+/** By vmid, the guests whose twin runs. `staleBeside` are the clusters in which that has newer data. */
+export type RunningTwins = ReadonlyMap<number, { readonly staleBeside: readonly string[] }>;
+
+/** `at` is in epoch seconds. */
 export function findRunningTwins(
   namesakes: readonly GuestWithNamesake[],
-  readOthers: () => readonly Pick<ClusterHistory, 'guests'>[],
-): DetectorWorld['runningTwins'] {
+  readOthers: () => readonly (Pick<ClusterHistory, 'guests'> & { readonly cluster: string })[],
+  at: number,
+): RunningTwins {
   const others = namesakes.some(({ guest }) => isKnownOnlyByName(guest)) ? readOthers() : [];
   const found = namesakes.flatMap(({ vmid, guest, twins }) => {
-    const copies = isKnownOnlyByName(guest)
-      ? others.flatMap(({ guests }) => guests[vmid] ?? []).filter((other) => mayBeTwins(guest, other, true))
-      : twins.map((twin) => twin.guest);
-    const running = copies.filter(currentRun);
-    if (running.length === 0) return [];
-    return [[vmid, { isStaleHere: running.some((twin) => findStaleTwin(guest, twin) === 'here') }] as const];
+    const byName = others.flatMap(({ cluster, guests: { [vmid]: other } }) =>
+      other && mayBeTwins(guest, other, true) ? { cluster, guest: other } : [],
+    );
+    const running = (isKnownOnlyByName(guest) ? byName : twins).filter((twin) => currentRun(twin.guest));
+    const newer = running.filter((twin) => findStaleTwin(guest, twin.guest, at) === 'here');
+    return running.length > 0 ? [[vmid, { staleBeside: newer.map(({ cluster }) => cluster) }] as const] : [];
   });
-  return found.length > 0 ? Object.fromEntries(found) : undefined;
+  return new Map(found);
 }
 
 /** The config of a guest is read only while it runs beside a namesake, and this one had stopped by then. */

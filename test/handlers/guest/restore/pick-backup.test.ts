@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { findSkippedTwinBackup, pickBackup } from '../../../../handlers/guest/restore/pick-backup.ts';
+import { findSkippedBackups, pickBackup } from '../../../../handlers/guest/restore/pick-backup.ts';
 import type { Backup } from '../../../../src/core/cluster/cluster.ts';
 import type { Plan } from '../../../../src/core/plans/plan.ts';
 import { planOf } from '../../../support/commands/call-command.ts';
@@ -110,6 +110,7 @@ test('over an existing guest, its own backup is taken, and a twin’s is named w
 });
 
 const OF_TWIN = { owner: 'another-cluster', twin: { maker: 'there', data: 'current' } } as const;
+const OF_LAB = { ...OF_TWIN, twin: { ...OF_TWIN.twin, apartFrom: ['off'] } } as const;
 const STALE = { twin: { maker: 'here', data: 'stale' } } as const;
 const OF_STRANGER = { owner: 'another-cluster', notes: 'shop' } as const;
 
@@ -124,6 +125,8 @@ test.each<[string, number, Partial<Backup>[], number | RegExp]>([
   ['under a free number passes over a stranger’s', 130, [OF_STRANGER, {}, OF_TWIN], 2],
   ['under a free number takes only backups of the guest that was named', 130, [{}, { ...OF_STRANGER, notes: 'wiki' }], 2],
   ['under a free number does not take a stale one unasked', 130, [STALE], /All backups here are of a stale copy/],
+  ['of an accepted pair takes the guest’s own', 130, [OF_LAB, { twin: { maker: 'here', data: 'current' } }], 2],
+  ['of an accepted pair copies the other again, for a guest without backups', 130, [OF_LAB], 1],
   ['of a stale copy that exists takes its own', 103, [STALE, {}], 1],
 ])('a restore %s', async (_, vmid, marks, expected) => {
   const pick = () => pickBackup({ vmid, type: 'lxc', name: 'wiki' } as never, 'ovh1', undefined, withBackups(vmid, marks) as never);
@@ -138,6 +141,6 @@ test.each([
   ['is not named if it is after the time that was asked for', 2, '2h ago', false],
   ['is not named if a backup was chosen by its name', 2, OLDER, false],
 ])('a twin’s backup %s', async (_, pickedAge, from, isNamed) => {
-  const skipped = await findSkippedTwinBackup(backup(103, pickedAge), 'ovh1', from, withBackups(103, [OF_TWIN]));
-  expect(skipped !== undefined).toBe(isNamed);
+  const skipped = await findSkippedBackups(backup(103, pickedAge), 'ovh1', from, withBackups(103, [OF_TWIN]));
+  expect(skipped.length > 0).toBe(isNamed);
 });

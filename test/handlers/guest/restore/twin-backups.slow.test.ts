@@ -37,6 +37,28 @@ test('going home names the spare’s newer backup, and a free number passes over
   expect(world.readNote('prod', 101)).toBe('afternoon');
 });
 
+test('a guest comes home with a word of the backup that a spare has made, of which the bot has no record', async () => {
+  const backUpElsewhere = async (world: Omit<SpareWorld, 'bot' | 'store'>) => {
+    await world.restoresInProxmox('spare', 101);
+    world.writeNote('spare', 101, 'afternoon');
+    await world.asRoot('spare', 'POST', '/nodes/virt2/vzdump', {
+      vmid: 101,
+      storage: 'pbs',
+      'notes-template': 'spare wiki',
+    });
+    await world.power('spare', 101, 'shutdown');
+    await world.asRoot('prod', 'POST', '/nodes/virt1/lxc/101/status/stop');
+  };
+  const world = await openSpareWorld({ before: backUpElsewhere });
+  const ofSpare = world.spare.backups.of(101).at(-1)?.volid;
+
+  const plan = await world.types('restore 101 overwrite:yes cluster:prod');
+
+  expect(plan.text).toContain(`To take it, add from:${ofSpare}`);
+  await world.carriesOut(await world.presses('Restore the newer backup instead'));
+  expect(world.readNote('prod', 101)).toBe('afternoon');
+});
+
 test('a spare lists the backups of guests that run elsewhere, and proves one by a boot', async () => {
   const world = await openSpareWorld();
 

@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
 import { resultOfSetAsides } from '../../../../handlers/guest/set-aside/cards.ts';
 import type { OnwardWay } from '../../../../handlers/guest/set-aside/intent.ts';
+import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
+import { formatCommandLine } from '../../../../src/core/text/format-command-line.ts';
+import { withoutUnknownClusters } from '../../../../src/requests/cards/as-posted.ts';
 
 const done = (vmid: number, way: OnwardWay['way'], more = {}) => ({
   cluster: 'prod',
@@ -15,8 +18,11 @@ test.each<[string, object[], string[]]>([
   ['overwrites one guest at a time', [done(100, 'overwrite'), done(101, 'overwrite')], ['restore 100 yes yes spare', 'restore 101 yes yes spare']],
   ['finishes what a changed config has left', [done(100, 'restore', { asideBy: 'second-request' })], ['shutdown 100 yes prod', 'restore 100 yes yes spare']],
   ['fetches the current twins with a backup', [done(100, 'fetch'), done(101, 'fetch')], ['shutdown 100,101 yes yes spare']],
-])('the result %s, and names the other cluster only in its buttons', (_, plans, expected) => {
-  const { lines, offers = [] } = resultOfSetAsides(plans as never);
+])('the result %s, and names the other cluster only in its buttons and their commands', (_, plans, expected) => {
+  const { lines = [], offers = [] } = resultOfSetAsides(plans as never);
   expect(offers.map(({ command, options }) => [command, ...Object.values(options)].join(' '))).toEqual(expected);
-  expect(JSON.stringify([lines, offers.map(({ label }) => label)])).not.toContain('spare');
+  for (const { command, options } of offers)
+    expect(lines.map(cardTextAsString).join()).toContain(formatCommandLine(command, options));
+  const shown = withoutUnknownClusters({ title: '', tone: 'good', lines }, (cluster) => cluster === 'prod');
+  expect(JSON.stringify([shown, offers.map(({ label }) => label)])).not.toContain('spare');
 });

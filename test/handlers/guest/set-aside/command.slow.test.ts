@@ -77,7 +77,7 @@ test('a planned switch begins at migrate, and its guest keeps its number and rai
   expect(plan.request?.plan.guests?.[0]?.actions.map(({ action }) => action)).toEqual(
     expect.arrayContaining(['ct.shutdown', 'ct.restore']),
   );
-  expect((await world.carriesOut(plan)).text).not.toContain('spare');
+  expect((await world.carriesOut(plan)).text).toContain('restore vmid:101 overwrite:yes start:yes cluster:spare');
   await presses(world, 'Restore and start 101 there');
   await world.until('09:45', 5);
 
@@ -85,6 +85,22 @@ test('a planned switch begins at migrate, and its guest keeps its number and rai
   expect((await openAlerts(world)).filter((alert) => alert.startsWith('prod'))).toEqual([]);
   const { text } = await world.types('ct create hostname:other vmid:101 cluster:prod');
   expect(text).toMatch(/number 101 belongs to a guest that .* was set aside/);
+});
+
+test('a move that the spare could not take shuts nothing down, and an expired button names its command', async () => {
+  const net0 = 'name=eth0,bridge=vmbr1,hwaddr=BC:24:11:99:99:99,type=veth';
+  const guests = [siteGuest(100, 'dns', { config: { net0 } }), siteGuest(101, 'wiki')];
+  const world = await openSpareWorld({ sites: { prod: { ...HOST, guests, job: false } } });
+
+  const refused = await world.types('shutdown 100 backup:yes aside:yes');
+  expect([refused.request, refused.text]).toEqual([undefined, expect.stringContaining('virt2 has no bridge vmbr1')]);
+
+  await world.carriesOut('shutdown 101 backup:yes aside:yes');
+  await world.passes(70, 35);
+  const { text } = await world.presses('Restore and start 101 there');
+  const [line = ''] = /restore vmid:101 .*cluster:spare/.exec(text) ?? [];
+  await world.carriesOut(line);
+  expect(running(world, 'spare', [101])).toEqual([101]);
 });
 
 test('guests whose config changes on the way are set aside by a second button, and no stale twin is backed up', async () => {

@@ -19,6 +19,8 @@ test.each<[string, Partial<SetAsideQuestion>, object]>([
   ['the bot’s own guest is refused, also as a stale twin', { hostsBot: true, twins: twin('runs', 'here') }, { refusal: 'hosts-bot' }],
   ['a stale twin needs no backup storage', { twins: twin('runs', 'here') }, goes('fetch', false)],
   ['also where the other is stopped', { twins: twin('stopped', 'here') }, goes('fetch', false)],
+  ['one that runs leaves data behind', { twins: twin('runs', 'here'), isRunning: true }, goes('fetch', true)],
+  ['the only one that runs is not stale', { twins: twin('stopped', 'here'), isRunning: true, backsUp: true, routes: [OPEN] }, goes('overwrite', false)],
   ['a stale twin is never backed up', { twins: twin('runs', 'here'), backsUp: true, routes: [OPEN] }, { refusal: 'stale' }],
   ['a twin that may be the newer leaves data behind', { twins: twin('runs', undefined) }, goes('fetch', true)],
   ['the newer twin overwrites the other', { twins: twin('stopped', 'there'), backsUp: true, routes: [THIRD, OPEN] }, goes('overwrite', false)],
@@ -33,9 +35,11 @@ test.each<[string, Partial<SetAsideQuestion>, object]>([
   ['a twin that has no route is not overwritten', { twins: twin('stopped', 'there'), backsUp: true, routes: [THIRD] }, goes('restore', false, 'third')],
   ['a site with one cluster has nowhere to go', { backsUp: true }, { refusal: 'nowhere-to-go' }],
 ])('%s', (_, question, expected) => {
-  expect(judgeSetAside({ hostsBot: false, backsUp: false, twins: [], routes: [], ...question })).toMatchObject(expected);
+  expect(judgeSetAside({ hostsBot: false, isRunning: false, backsUp: false, twins: [], routes: [], ...question })).toMatchObject(expected);
 });
 
 test.each([twin('ran-when-last-seen', 'here'), twin('stopped', 'there')])('no button fetches the twin %o', (one) => {
-  expect(judgeSetAside({ hostsBot: false, backsUp: false, twins: [one], routes: [] })).not.toHaveProperty('onward');
+  expect(
+    judgeSetAside({ hostsBot: false, isRunning: false, backsUp: false, twins: [one], routes: [] }),
+  ).not.toHaveProperty('onward');
 });

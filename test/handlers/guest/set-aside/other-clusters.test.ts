@@ -1,18 +1,24 @@
 import { expect, test } from 'vitest';
 import { readRestoreRoutes } from '../../../../handlers/guest/set-aside/other-clusters.ts';
 import { fail } from '../../../../src/core/failure.ts';
+import { parseGuestConfigFile } from '../../../../src/core/pve/guest-config.ts';
 import { backup } from '../../../support/commands/fake-cluster-reader.ts';
+import { contextOf, scenarioWith } from '../../../support/commands/scenario.ts';
+import { CONTAINER } from '../recover/on-spare/lost-host.ts';
 import { PBS } from './sample-routes.ts';
 
-const GUEST = { vmid: 101, type: 'lxc', name: 'wiki', node: 'virt1', unprivileged: true, volumes: [] };
-const SAVED = backup(101, 6, { storage: 'pbs', volid: 'pbs:backup/ct/101/night' });
+const GUEST = { vmid: 150, type: 'lxc', name: 'wiki', node: 'virt1', status: 'running' };
+const settingsWith = (more: Record<string, object> = {}) => {
+  const usual = Object.entries(parseGuestConfigFile(CONTAINER)).map(([key, now]) => [key, { now }] as const);
+  return { settings: new Map<string, object>([...usual, ...Object.entries(more)]) };
+};
+const SAVED = backup(150, 6, { storage: 'pbs', volid: 'pbs:backup/ct/150/night' });
 const THEIRS = { ...PBS, id: 'of-prod' };
 const SPARE = {
   backupStorages: [THEIRS],
-  nodes: [{ name: 'virt2', online: true }],
   vmidFree: true,
   permissions: new Map(),
-  contents: [{ volid: 'of-prod:backup/ct/101/night' }],
+  contents: [{ volid: 'of-prod:backup/ct/150/night' }],
   findDestroyedGuest: GUEST,
 };
 const PROD = { backupStorages: [PBS], storages: [{ id: 'pbs', active: true }], backupJobs: [], storedBackups: [SAVED] };
@@ -34,11 +40,17 @@ interface Site {
 }
 
 function routesOn({ guest, prod, spare, twins = [] }: Site) {
-  const clusters = [{ name: 'prod' }, { name: 'spare', reader: answering({ ...SPARE, ...spare }) }];
-  const context = { clusters, reader: { name: 'prod' }, everything: answering({ ...PROD, ...prod }) };
+  const reader = { ...contextOf(scenarioWith()).everything, ...answering({ ...SPARE, ...spare }) };
+  const clusters = [{ name: 'prod' }, { name: 'spare', reader }];
+  const context = {
+    clusters,
+    reader: { name: 'prod' },
+    everything: answering({ ...PROD, ...settingsWith(), ...prod }),
+  };
   return readRestoreRoutes({ ...GUEST, ...guest } as never, twins, context as never);
 }
 
+const PENDING_MOUNT = settingsWith({ mp0: { next: '/srv/data,mp=/data' } });
 const ENCRYPTED = { backupStorages: [{ ...PBS, encrypted: true }] };
 
 // biome-ignore format: this is a table
@@ -48,9 +60,11 @@ test.each<[string, Site, string | undefined]>([
   ['has the storage disabled', { spare: { backupStorages: [{ ...THEIRS, nodes: [] }] } }, 'lacks-storage'],
   ['has no key', { prod: ENCRYPTED }, 'lacks-key'],
   ['has another key', { prod: ENCRYPTED, spare: { ...ENCRYPTED, findDestroyedGuest: 'fails' } }, 'lacks-key'],
-  ['has another guest under the number', { spare: { vmidFree: false } }, 'number-taken'],
+  ['has another guest under the number', { spare: { vmidFree: false } }, 'does-not-fit'],
   ['has a twin under it', { spare: { vmidFree: false, findDestroyedGuest: undefined }, twins: ['spare'] }, undefined],
-  ['would need root', { guest: { unprivileged: false } }, 'needs-root'],
+  ['would need root', { prod: settingsWith({ unprivileged: { now: '0' } }) }, 'needs-root'],
+  ['would need root for what the shutdown applies', { prod: PENDING_MOUNT }, 'needs-root'],
+  ['would not, where that stays pending', { prod: PENDING_MOUNT, guest: { status: 'stopped' } }, undefined],
   ['lists no backup of another owner', { spare: { contents: [] } }, 'sees-no-backup'],
   ['lists none because there is none yet', { spare: { contents: [] }, prod: { storedBackups: [] } }, undefined],
   ['does not let the asker restore it', { spare: { findDestroyedGuest: undefined } }, 'not-allowed'],

@@ -13,10 +13,10 @@ import {
   world,
 } from '../../../support/commands/scenario.ts';
 
-const twin = (stale: Twin['stale']) =>
+const twin = (stale: Twin['stale'], more: Partial<Twin> = {}) =>
   answering({
     twinsOf: async () => [
-      { cluster: 'spare', node: 'virt2', state: 'runs', stale, isConnected: true, isAccepted: false },
+      { cluster: 'spare', node: 'virt2', state: 'runs', stale, isConnected: true, isAccepted: false, ...more },
     ],
   });
 const lostGuest = async () => ({ config: {}, digest: 'a'.repeat(40) }) as never;
@@ -32,16 +32,26 @@ async function planned(...given: Given[]) {
 
 // biome-ignore format: this is a table
 test.each<[string, string, string[], ...Given[]]>([
-  ['a stale twin is set aside without a danger', 'aside', [], twin('here'), open],
+  ['a stale twin that runs gets a danger', 'aside', ['newer-copy'], twin('here'), open],
   ['the pending settings of a stopped guest change nothing', 'aside', [], twin('here'), open, pending, guest(103, { status: 'stopped' })],
   ['a twin that may be the newer one gets a danger', 'aside', ['newer-copy'], twin(undefined), open],
-  ['a guest that is closed to the node program no longer starts at boot', 'start-at-boot', [], twin('here'), closed],
-  ['nor does one whose shutdown applies pending settings', 'start-at-boot', [], twin('here'), open, pending],
-  ['nor does one without the node program', 'start-at-boot', [], twin('here')],
+  ['a guest that is closed to the node program no longer starts at boot', 'start-at-boot', ['newer-copy'], twin('here'), closed],
+  ['nor does one whose shutdown applies pending settings', 'start-at-boot', ['newer-copy'], twin('here'), open, pending],
+  ['nor does one without the node program', 'start-at-boot', ['newer-copy'], twin('here')],
 ])('%s', async (_, lastStep, dangers, ...given) => {
   const { also = [], risks = [], steps } = await planned(...given);
   expect([steps.at(-1)?.name, risks.map(({ code }) => code)]).toEqual([lastStep, dangers]);
   expect(also.map(({ action }) => action)).toEqual(lastStep === 'aside' ? [] : ['ct.restore']);
+});
+
+// biome-ignore format: this is a table
+test.each<[string, Partial<Twin>, RegExp]>([
+  ['was restored', { lastRestore: { of: 'there', at: 1000 } }, /^Only this copy .* since the backup from which its twin was restored .* kept disks\.$/],
+  ['is the older one', { lastRestore: { of: 'here', at: 1000 } }, /^Only this copy .* since its restore of .* kept disks\.$/],
+  ['may still run', { state: 'ran-when-last-seen' }, /kept disks\.$/],
+  ['is stopped', { state: 'stopped' }, /unless you add backup:yes/],
+])('the danger says what only this copy has, where its twin %s', async (_, other, says) => {
+  expect((await planned(twin(undefined, other), open)).risks).toMatchObject([{ says: expect.stringMatching(says) }]);
 });
 
 // biome-ignore format: this is a table

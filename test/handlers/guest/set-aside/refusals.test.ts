@@ -9,7 +9,7 @@ test.each<[RestoreObstacle, string]>([
   [{ kind: 'lacks-storage' }, 'pvesm add pbs pbs-prod --content backup --server 192.0.2.6 --datastore main --namespace prod'],
   [{ kind: 'sees-no-backup', user: 'spare@pbs' }, 'acl update /datastore/main/prod DatastoreReader --auth-id'],
   [{ kind: 'lacks-key' }, 'uploads the key'],
-  [{ kind: 'number-taken' }, 'leave aside: out'],
+  [{ kind: 'does-not-fit', why: 'Another guest has its number' }, 'leave aside: out'],
   [{ kind: 'needs-root', why: 'It is privileged' }, 'restore it as root'],
   [{ kind: 'not-allowed' }, 'ask an admin'],
   [{ kind: 'silent' }, 'ask again when it does'],

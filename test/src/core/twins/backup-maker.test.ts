@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import { type ForeignGuest, withTwinOwners } from '../../../../src/core/backups/backup-owner.ts';
 import { DAY } from '../../../../src/core/basics/time-units.ts';
 import { markTwinBackup, type TwinOnStorage } from '../../../../src/core/twins/backup-maker.ts';
-import { ran, wiki } from './sample-twins.ts';
+import { ran, restored, wiki } from './sample-twins.ts';
 
 /** The host died at 100 and booted at 900. The spare has had its copy since 400, and has run it since 500. */
 const ON_HOST = wiki([ran(0, 100), ran(900)]);
-const ON_SPARE = wiki([ran(500)], { absentUntil: 400 });
+const ON_SPARE = restored(400, [ran(500)]);
 type Change = Partial<TwinOnStorage>;
 
 function twins(prod: Change, spare: Change): TwinOnStorage[] {
@@ -33,8 +33,10 @@ test.each<[string, number, Change, Change, string | undefined]>([
   ['only one has a job there', 1000, reads, {}, 'there current'],
   ['a backup by hand outweighs the jobs', 1000, {}, { ...reads, ...backingUp() }, 'there current'],
   ['a cluster without the storage has not made it', 1000, {}, { access: 'none', ...backingUp() }, 'here stale'],
-  ['the twin was gone by then', 1000, {}, { guest: { ...ON_SPARE, goneAt: 950 } }, 'here stale'],
-  ['the stale copy has run alone for a day', 2 * DAY, {}, { ...reads, guest: wiki([ran(500, 950)]) }, 'here unsure'],
+  ['the twin was gone by then', 1000, {}, { guest: restored(400, [ran(500, 950)], { goneAt: 950 }) }, 'here unsure'],
+  ['the stale copy has run alone', 1000, {}, { ...reads, guest: restored(400, [ran(500, 950)]) }, 'here unsure'],
+  ['for a day', 2 * DAY, {}, { ...reads, guest: restored(400, [ran(500, 950)]) }, 'here current'],
+  ['an accepted pair has no stale twin', 1000, { ...backingUp(101), apartFrom: ['spare'] }, {}, 'here current'],
   ['its twin has been gone for a week', 8 * DAY, {}, { guest: wiki([ran(500, 950)], { goneAt: 950 }) }, 'here current'],
   ['both have run, and nobody knows which is stale', 1000, { guest: wiki([ran(0, undefined, { seenAt: 600 })]) }, reads, 'here unsure'],
   ['neither has ever run', 1000, { guest: wiki([]) }, { ...reads, guest: wiki([]) }, 'here current'],
@@ -64,6 +66,12 @@ test.each<[string, string, { at?: number; notes?: string; volid?: string }, Chan
   const twin = { ...namesake, cluster: cluster === 'prod' ? 'spare' : 'prod' };
   const listed = { volid: 'pbs:backup/ct/101/x', at: 1000, notes: 'wiki', owner: 'unknown' as const, ...backup };
   expect(withTwinOwners([listed], { vmid: 101, cluster }, twins(prod, {}), [...foreign, twin])[0]?.owner).toBe(owner);
+});
+
+test('the other guest of an accepted pair keeps its backups, also where the number is free', () => {
+  const pair = twins({ guest: { ...ON_HOST, goneAt: 990 } }, { apartFrom: ['prod'] });
+  const ofLab = { volid: 'pbs:backup/ct/101/x', at: 950, notes: 'spare wiki' };
+  expect(withTwinOwners([ofLab], { vmid: 101, cluster: 'prod' }, pair)).toMatchObject([{ owner: 'another-cluster' }]);
 });
 
 test('a doubt stays that the twin cannot have raised, since it lacks the storage', () => {

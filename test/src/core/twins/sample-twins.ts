@@ -22,3 +22,10 @@ export const wiki = (runs: GuestRun[], more: Partial<GuestHistory> = {}): GuestH
   network: { ...plugged(), readAt: runs.at(-1)?.seenAt ?? 0 },
   ...more,
 });
+
+/** A copy that came by a restore at this time. */
+export const restored = (at: number, runs: GuestRun[], more: Partial<GuestHistory> = {}): GuestHistory =>
+  wiki(
+    runs.map((run, index) => (index === 0 ? { ...run, isFirst: true } : run)),
+    { absentUntil: at, restoredAt: at, ...more },
+  );

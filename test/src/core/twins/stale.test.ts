@@ -1,46 +1,66 @@
 import { expect, test } from 'vitest';
-import type { GuestRun } from '../../../../src/core/twins/history.ts';
-import { findStaleTwin, type StaleTwin } from '../../../../src/core/twins/stale.ts';
-import { ran } from './sample-twins.ts';
+import { DAY } from '../../../../src/core/basics/time-units.ts';
+import type { GuestHistory } from '../../../../src/core/twins/history.ts';
+import { findStaleTwin, lastRanAloneAt, type StaleTwin } from '../../../../src/core/twins/stale.ts';
+import { ran, restored, wiki } from './sample-twins.ts';
 
 const first = { isFirst: true } as const;
 const resumed = (from: number, seenAt: number) => ran(from, undefined, { seenAt, wasUnseen: true });
+const DIED = ran(0, 100);
+const BOOTED = wiki([DIED, ran(900)]);
+const TOOK_OVER = restored(400, [ran(500)]);
+const STANDBY = restored(50, []);
+const [NOW, LATER] = [9000, 2 * DAY];
 
 // biome-ignore format: one case on each line
-test.each<[string, GuestRun[], GuestRun[], StaleTwin | undefined]>([
-  ['the host boots after the spare has taken over', [ran(0, 100), ran(900)], [ran(500, undefined, first)], 'here'],
-  ['it boots before the spare’s copy is noticed', [ran(0, 100), ran(510, undefined, { seenAt: 520 })], [ran(500, undefined, { ...first, seenAt: 520 })], 'here'],
-  ['both are noticed only much later', [ran(0, 100), ran(510, undefined, { seenAt: 5000 })], [ran(500, undefined, { ...first, seenAt: 5000 })], undefined],
-  ['it has booted just before the spare’s copy', [ran(0, 100), ran(490, undefined, { seenAt: 520 })], [ran(500, undefined, { ...first, seenAt: 520 })], 'there'],
-  ['the spare’s copy reboots beside it', [ran(0, 100), ran(900)], [ran(500, 1000, first), ran(1100)], 'here'],
-  ['a standby is started beside the original', [ran(0)], [ran(500, undefined, first)], 'there'],
-  ['a standby that was once tried takes over', [ran(0, 1000), ran(3000)], [ran(500, 600, first), ran(2000)], 'here'],
-  ['the spare boots after the guest was restored at home', [ran(0, 100), ran(2000, undefined, first)], [ran(500, 1000, first), ran(3000)], 'there'],
-  ['after a power cut, the stale copy is the first to start', [ran(0, 100), ran(2000)], [ran(500, 1000, first), ran(3000)], undefined],
-  ['it starts alone once more', [ran(0, 100), ran(2000, 2100), ran(2200)], [ran(500, 1000, first), ran(3000)], undefined],
-  ['only the line was cut', [ran(0, 100), resumed(0, 900)], [ran(500, undefined, first)], undefined],
-  ['the line to the spare drops, and comes back', [ran(0, 100), ran(900)], [ran(500, 600, first), resumed(500, 700)], 'here'],
-  ['the line to the stale copy drops, and comes back', [ran(0, 100), ran(900, 1000), resumed(900, 1200)], [ran(500, undefined, first)], 'here'],
-  ['the copy was started while the bot was off', [ran(0)], [ran(500, undefined, { ...first, seenAt: 5000 })], undefined],
-  ['the host booted while the bot was off', [ran(0, 100), ran(900, undefined, { seenAt: 5000 })], [ran(500, undefined, first)], 'here'],
-  ['both were found running', [ran(0, undefined, { seenAt: 600 })], [ran(500, undefined, { seenAt: 600 })], undefined],
-  ['neither has run', [], [], undefined],
-])('%s', (_, here, there, stale) => {
-  expect(findStaleTwin({ runs: here }, { runs: there })).toBe(stale);
-  expect(findStaleTwin({ runs: there }, { runs: here })).toBe(stale && { here: 'there', there: 'here' }[stale]);
+test.each<[string, GuestHistory, GuestHistory, number, StaleTwin | undefined]>([
+  ['the host boots after the spare has taken over', BOOTED, TOOK_OVER, NOW, 'here'],
+  ['it is still dead', wiki([DIED]), TOOK_OVER, NOW, 'here'],
+  ['the task of that restore was missed', BOOTED, wiki([ran(500, undefined, first)], { absentUntil: 400 }), NOW, 'here'],
+  ['it boots before the spare’s copy is noticed', wiki([DIED, ran(510)]), restored(400, [ran(500, undefined, { seenAt: 520 })]), NOW, 'here'],
+  ['it boots while the bot is off', wiki([DIED, ran(900, undefined, { seenAt: 5000 })]), TOOK_OVER, NOW, 'here'],
+  ['it boots during the restore', wiki([DIED, ran(490)]), TOOK_OVER, NOW, undefined],
+  ['the bot has never seen it down', wiki([ran(0, 100, { endSeenAt: 5000 }), ran(900, undefined, { seenAt: 5000 })]), TOOK_OVER, NOW, undefined],
+  ['the copy is restored, and has not started', wiki([DIED]), restored(400, []), NOW, undefined],
+  ['only the line was cut', wiki([DIED, resumed(0, 900)]), TOOK_OVER, NOW, undefined],
+  ['after a power cut, a standby boots first', BOOTED, restored(50, [ran(840)]), NOW, undefined],
+  ['a standby is started beside production', wiki([ran(0)]), TOOK_OVER, NOW, undefined],
+  ['a standby runs for a drill', BOOTED, restored(50, [ran(500, 960)]), NOW, undefined],
+  ['both were found running', wiki([ran(0, undefined, { seenAt: 600 })]), wiki([ran(500, undefined, { ...first, seenAt: 600 })]), NOW, undefined],
+  ['production was restored before it had a twin', restored(600, [ran(700)]), TOOK_OVER, NOW, undefined],
+  ['neither has run', wiki([]), wiki([]), LATER, undefined],
+
+  ['the spare’s copy reboots between two polls', BOOTED, restored(400, [ran(500, 1000, { endSeenAt: 1015 }), ran(1005)]), NOW, 'here'],
+  ['the stale one is seen running while it is down', BOOTED, restored(400, [ran(500, 1000), ran(1100)]), NOW, undefined],
+  ['after a power cut, the stale one boots first', wiki([DIED, ran(2000)]), restored(400, [ran(500, 1000), ran(3000)]), NOW, undefined],
+  ['or second', wiki([DIED, ran(3000)]), restored(400, [ran(500, 1000), ran(2000)]), NOW, 'here'],
+  ['both lose their power between two polls', wiki([DIED, ran(900, 1005)]), restored(400, [ran(500, 1000, { endSeenAt: 1010 })]), NOW, 'here'],
+  ['the line to the spare drops, and comes back', BOOTED, restored(400, [ran(500, 1000), resumed(500, 1200)]), NOW, 'here'],
+  ['the line to the stale one drops, and comes back', wiki([DIED, ran(900, 1000), resumed(900, 1200)]), TOOK_OVER, NOW, 'here'],
+  ['the spare boots after the guest was restored at home', wiki([DIED, ran(2000, undefined, first)], { restoredAt: 1900 }), restored(400, [ran(500, 1000), ran(3000)]), NOW, 'there'],
+  ['the stale one has rebooted so often that its past is unknown', wiki([ran(900)], { runsSince: 800 }), TOOK_OVER, NOW, undefined],
+
+  ['a standby has been stopped for less than a day', STANDBY, wiki([ran(0)]), DAY, undefined],
+  ['for more', STANDBY, wiki([ran(0)]), LATER, 'here'],
+  ['also if production has rebooted, and is stopped now', STANDBY, wiki([ran(0, 0.6 * DAY), ran(0.7 * DAY, 1.3 * DAY)]), LATER, 'here'],
+  ['but no longer once it starts', restored(50, [ran(LATER - 60)]), wiki([ran(0)]), LATER, undefined],
+  ['production has only been stopped for an hour', wiki([ran(0, LATER - 3600)]), restored(50, [ran(60)]), LATER, undefined],
+  ['or since some time while the bot was off', wiki([ran(0, 100, { endSeenAt: LATER - 60 })]), restored(50, [ran(60)]), LATER, undefined],
+  ['or since some time before its first look', wiki([]), wiki([ran(0, undefined, { seenAt: LATER - 60 })]), LATER, undefined],
+  ['both have been stopped for days', wiki([DIED]), restored(50, [ran(500, 900)]), LATER, undefined],
+  ['a standby is restored anew each night', restored(LATER - 60, []), wiki([ran(0)]), LATER, 'here'],
+  ['a twin is restored after the other has stopped', restored(LATER - 60, []), wiki([ran(0, LATER - 900)]), LATER, undefined],
+
+  ['as of a time before the takeover', BOOTED, TOOK_OVER, 450, undefined],
+  ['as of a time before the verdict ended', BOOTED, restored(400, [ran(500, 1000)]), 950, 'here'],
+  ['as of a time before a stopped twin started', restored(50, [ran(LATER)]), wiki([ran(0)]), LATER - 60, 'here'],
+])('%s', (_, here, there, at, stale) => {
+  expect(findStaleTwin(here, there, at)).toBe(stale);
+  expect(findStaleTwin(there, here, at)).toBe(stale && { here: 'there', there: 'here' }[stale]);
 });
 
-test('later runs do not count for an earlier time, nor runs whose surroundings are forgotten', () => {
-  const [here, there] = [{ runs: [ran(0, 100), ran(900)] }, { runs: [ran(500)] }];
-  expect(findStaleTwin(here, there, 400)).toBe('there');
-  expect(findStaleTwin({ runs: [ran(900)], runsSince: 800 }, there)).toBeUndefined();
-});
-
-// biome-ignore format: one case on each line
-test.each<[string, GuestRun[], StaleTwin | undefined]>([
-  ['the old copy stays off', [ran(0, 100)], 'here'],
-  ['it starts while the spare’s copy is down', [ran(0, 100), ran(2000)], undefined],
-  ['it is restored first', [ran(0, 100), ran(2000, undefined, first)], 'there'],
-])('the spare’s copy has rebooted so often that its takeover is forgotten, and %s', (_, here, stale) => {
-  expect(findStaleTwin({ runs: here }, { runs: [ran(900, 1000), ran(3000)], runsSince: 800 })).toBe(stale);
+test('each twin last ran alone until the other started, or until it stopped itself', () => {
+  const standby = restored(50, [ran(840)]);
+  expect([lastRanAloneAt(BOOTED, standby, NOW), lastRanAloneAt(standby, BOOTED, NOW)]).toEqual([100, 899]);
+  expect(lastRanAloneAt(standby, wiki([ran(0)]), NOW)).toBeUndefined();
 });

@@ -29,7 +29,10 @@ test('a host that boots beside its spare is paged at once, and the button sets i
     'All back',
   );
 
-  await world.carriesOut(await world.presses('Set aside the stale copies in prod'));
+  const plan = await world.presses('Set aside the stale copies in prod');
+  expect(plan.text).toContain('since the backup from which its twin was restored');
+  expect(plan.text).not.toContain('backup:yes');
+  await world.carriesOut(plan);
   await world.passes(1, 0.5);
 
   expect([world.guest('prod', 101)?.running === true, world.guest('spare', 101)?.running]).toEqual([false, true]);
@@ -40,6 +43,24 @@ test('a host that boots beside its spare is paged at once, and the button sets i
   const { text, request } = await world.types('start 101 cluster:prod');
   expect(text).toContain('CT 101 wiki would run TWICE: it runs in another cluster');
   expect(request?.plan.risks.map(({ code }) => code)).toContain('runs-twice');
+});
+
+test('a standby that boots first after a power cut makes nobody stale, and people can choose in any channel', async () => {
+  const world = await openSpareWorld({
+    cluster: (name) => (name === 'spare' ? { alerts: [{ slack: OPS, pools: ['lab'] }] } : {}),
+  });
+  await world.restoresInProxmox('spare', 101, { start: false });
+  await world.passes(2);
+  await world.dies('spare', 0);
+  await world.dies('prod');
+  await world.boots('spare', 1);
+
+  const { messages } = await world.hears(() => world.boots('prod', 1.5), OPS);
+
+  const card = messages.find(({ title }) => title.includes('TWICE'));
+  expect(card?.text).toMatch(/In prod: no restore seen, last ran alone .* In the other cluster: restored .*, last ran/);
+  await world.carriesOut(await world.presses('Set aside the copies in the other cluster'));
+  expect([world.guest('prod', 101)?.running, world.guest('spare', 101)]).toEqual([true, undefined]);
 });
 
 test('a button for the other cluster acts there from the channel of this one, where a typed line is refused', async () => {

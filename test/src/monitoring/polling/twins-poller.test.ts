@@ -39,7 +39,7 @@ function openSite(clusterCount: number, guestCount: number) {
       data,
     });
     const see = async (observation: Observation) => {
-      const world = { cluster, guests: memory.world.guests } as never;
+      const world = { cluster, guests: memory.world.guests, limits: { zone: 'UTC' } } as never;
       site.news.push(...twinsDetector.readAnswer(memoryOf(memory.parts, twinsDetector), observation, world));
     };
     const observe = async (endpoint: string) => {

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
 import type { Twin } from '../../../../src/core/twins/twin.ts';
 import { isKnownStranger, judgeNamesake, type Namesake } from '../../../../src/monitoring/shared-backups/find-twins.ts';
-import { OTHER_MAC, plugged, ran, UNPLUGGED, wiki } from '../../core/twins/sample-twins.ts';
+import { OTHER_MAC, plugged, ran, restored, UNPLUGGED, wiki } from '../../core/twins/sample-twins.ts';
 
 const GUEST = { vmid: 101, type: 'lxc', name: 'wiki', network: plugged() } as const;
+const TOOK_OVER = restored(400, [ran(500)]);
 const lastSeen = { type: 'lxc', name: 'wiki', node: 'virt1', status: 'running' } as const;
 const now = { node: 'virt1', status: 'running', network: plugged() } as const;
 
@@ -16,12 +17,13 @@ test.each<[string, Partial<Namesake>, Partial<Twin> | undefined]>([
   ['a namesake', { now: { ...now, network: plugged(OTHER_MAC) } }, undefined],
   ['on a dead host, by its name and its backup storage', {}, { state: 'ran-when-last-seen', isConnected: true }],
   ['but not by its name alone', { sharesBackups: false }, undefined],
-  ['or by the MAC address that monitoring has read', { sharesBackups: false, history: wiki([ran(500)]) }, { stale: 'here' }],
+  ['or by the MAC address that monitoring has read', { sharesBackups: false, history: TOOK_OVER }, { stale: 'here', lastRestore: { of: 'there', at: 400 } }],
+  ['an accepted pair has no stale twin', { history: TOOK_OVER, isAccepted: true }, { stale: undefined }],
   ['one that was stopped when last seen', { lastSeen: { ...lastSeen, status: 'stopped' } }, { state: 'stopped-when-last-seen' }],
   ['one that went down with its host', { lastSeen: { ...lastSeen, status: 'stopped', wasRunning: true } }, { state: 'ran-when-last-seen' }],
 ])('%s', (_, namesake, twin) => {
   const usual = { cluster: 'prod', lastSeen, history: undefined, now: undefined, sharesBackups: true, isAccepted: false };
-  const found = judgeNamesake(GUEST, wiki([ran(0, 100)]), { ...usual, ...namesake });
+  const found = judgeNamesake(GUEST, wiki([ran(0, 100)]), { ...usual, ...namesake }, 1000);
   expect(found).toEqual(twin && expect.objectContaining(twin));
 });
 

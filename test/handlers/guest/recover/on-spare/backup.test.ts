@@ -30,13 +30,14 @@ test.each<[string, Partial<Backup>, number[]]>([
   ['a VM’s is not the container’s', { volid: 'pbs:backup/vm/101/2' }, [1]],
   ['a stale twin’s is never taken', { twin: { maker: 'there', data: 'stale' } }, [1]],
   ['a standby copy’s is never taken', { twin: { maker: 'here', data: 'unsure' } }, [1]],
+  ['nor that of an accepted twin', { twin: { maker: 'here', data: 'current', apartFrom: ['prod'] } }, [1]],
   ['that of an earlier stay on the spare counts', { twin: { maker: 'here', data: 'current' } }, [2, 1]],
 ])('as the newest backup, %s', (_, newest, order) => {
-  expect(rankSpareBackups('lxc', [backup(1), backup(2, newest)]).map(({ at }) => at)).toEqual(order);
+  expect(rankSpareBackups('lxc', [backup(1), backup(2, newest)], 'prod').map(({ at }) => at)).toEqual(order);
 });
 
 test('the approved backup stays, although a newer one has come', () => {
-  expect(rankSpareBackups('lxc', [backup(1), backup(2)], backup(1).volid)[0]?.at).toBe(1);
+  expect(rankSpareBackups('lxc', [backup(1), backup(2)], 'prod', backup(1).volid)[0]?.at).toBe(1);
 });
 
 /** The backup of the lost guest 150, or of a guest with that number and the MAC address of another cluster or of none. */

@@ -54,6 +54,7 @@ const twinWithDrive = all(
   guest(150, { type: 'qemu' }),
   answering({ disksOf: async () => [DRIVE] }),
 );
+const emptyVm = all(vmWith(''), guest(150, { type: 'qemu', status: 'stopped', volumes: [], networks: [] }));
 const keepsDrive = program({
   dryRun: async ({ verb }) => (verb === 'guest.adopt' ? { would: [] } : failure('forbidden')),
 });
@@ -66,6 +67,9 @@ test.each<Row>([
   ['takes the node that somebody names', { intent: { node: 'ovh3' } }, typed({ target: 'OVH3' })],
   ['keeps the approved backup and node', { intent: { backup: BACKUP.volid, node: 'ovh4' } }, world({ backups: [BACKUP, NEWER] }), approved({ backup: BACKUP.volid, node: 'ovh4' })],
   ['says that it skips a damaged backup', { intent: { backup: BACKUP.volid }, observations: [{}, { label: /newer backup is skipped/ }] }, world({ backups: [BACKUP, { ...NEWER, verified: 'failed' }] })],
+  ['names the newer backup of a standby copy, and the way to take it', { intent: { backup: BACKUP.volid }, observations: [{}, { value: /To take it: .*restore vmid:150 from:\S+ overwrite:yes/ }] }, world({ backups: [BACKUP, { ...NEWER, twin: { maker: 'here', data: 'unsure' } }] })],
+  ['sets aside the empty VM of a failed restore', { names: /aside.*restore.*start$/, observations: [{}, { value: /empty VM/ }] }, emptyVm, program()],
+  ['advises to remove that where it cannot', { why: /left an empty VM/, next: /vm destroy vmid:150/ }, emptyVm],
   ['warns of a backup that lacks files', { dangers: /damaged-backup/ }, world({ backups: [{ ...BACKUP, skipped: ['a.txt'] }] })],
   ['warns of a backup that may be damaged', { dangers: /damaged-backup/ }, world({ backups: [{ ...BACKUP, isUnproven: true }] })],
   ['warns that no job backs the guest up here', { dangers: /backups-end/ }],

@@ -37,6 +37,6 @@ test('on the lost host, no config is set aside before all its guests are stopped
     { type: 'qemu', vmid: 200, node: 'virt1' },
   ]);
   expect(line).toMatch(
-    /^\(for v in 101; do pct stop .*stopped \|\| exit; done; for v in 200; do qm stop .*stopped \|\| exit; done; .*mv -n/,
+    /^\(for v in 101; do pct stop .*stopped \|\| \{ echo .NOT done.*; exit; \}; done; for v in 200; do qm stop .*NOT done.*; exit; \}; done; .*mv -n/,
   );
 });

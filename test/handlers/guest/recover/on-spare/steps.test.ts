@@ -87,7 +87,8 @@ test.each([
 // biome-ignore format: this is a table
 test.each<[string, Partial<SpareWork>, object]>([
   ['a guest joins its pool', {}, { pool: 'web' }],
-  ['the number of a twin is in its pool already', { twin }, { pool: undefined }],
+  ['the number of a twin is in its pool already', { twin: { ...twin, pool: 'web' } }, { pool: undefined }],
+  ['that of an empty VM is not', { twin }, { pool: 'web' }],
   ['each disk of a container goes where it has room', { archived: twoDisks, place: placed({ rootfs: 'fast', mp0: 'big' }) }, { rootfs: expect.stringMatching(/^fast:/), mp0: expect.stringMatching(/^big:.*mp=\/srv/) }],
   ['a VM keeps its own storages', { ...vm, place: placed({ scsi0: 'local-zfs' }) }, { storage: undefined }],
   ['a VM gets another storage if the spare lacks its own', { ...vm, place: placed({ scsi0: 'big' }) }, { storage: 'big' }],

@@ -14,7 +14,7 @@ const CONFIG_PATH = '/nodes/virt1/lxc/101/config';
 /** The history of the cluster `prod` has begun, and its CT 101 runs. */
 function openDetector() {
   const memory = structuredClone(twinsDetector.initialMemory);
-  const world = { cluster: 'prod', guests: { 101: WIKI }, isSilent: false };
+  const world = { cluster: 'prod', guests: { 101: WIKI }, isSilent: false, limits: { zone: 'UTC' } };
   let at = 1000;
   const see = (endpoint: string, data: unknown, status = 200) =>
     twinsDetector.readAnswer(
@@ -29,9 +29,10 @@ function openDetector() {
   return { memory, world, see, compare, history: () => clusterHistoryOf(memory) };
 }
 
+const NO_TIMES = { restoredAt: undefined, aloneAt: undefined };
 const pair = (vmid: number, more: Partial<RunningPair> = {}): RunningPair => ({
   ...{ guest: { vmid, name: `g${vmid}` }, otherCluster: 'spare', otherNode: 'virt2' },
-  ...{ stale: undefined, wasFoundRunning: false, isUnseen: false, ...more },
+  ...{ stale: undefined, times: { here: NO_TIMES, there: NO_TIMES }, wasFoundRunning: false, isUnseen: false, ...more },
 });
 const FOUND = { wasFoundRunning: true };
 

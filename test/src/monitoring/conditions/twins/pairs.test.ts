@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { GuestHistory } from '../../../../../src/core/twins/history.ts';
 import { judgePair, needsConfig, type TwinInCluster } from '../../../../../src/monitoring/conditions/twins/pairs.ts';
-import { plugged, ran, UNPLUGGED, wiki } from '../../../core/twins/sample-twins.ts';
+import { plugged, ran, restored, UNPLUGGED, wiki } from '../../../core/twins/sample-twins.ts';
 
 type Change = Partial<TwinInCluster['history']> & { guest?: GuestHistory };
 
@@ -12,7 +12,7 @@ const foundAt = (from: number) => ({ guest: wiki([ran(from, undefined, { seenAt:
 // biome-ignore format: one case on each line
 test.each<[string, Change, Change, string[]]>([
   ['the cluster of the stale twin reports', {}, {}, ['prod']],
-  ['also if the other was restarted later', {}, { guest: wiki([ran(500, 920), ran(950)]) }, ['prod']],
+  ['also if the other was restarted later', {}, { guest: restored(400, [ran(500, 940, { endSeenAt: 960 }), ran(950)]) }, ['prod']],
   ['a stopped twin is no pair', { guest: wiki([ran(0, 100)]) }, {}, []],
   ['nor is a disconnected one', { guest: wiki(BOOTED, { network: { ...UNPLUGGED, readAt: 950 } }) }, {}, []],
   ['nor one whose config is from before its start', { guest: wiki(BOOTED, { network: { ...plugged(), readAt: 50 } }) }, {}, []],
@@ -30,7 +30,7 @@ test.each<[string, Change, Change, string[]]>([
     guest,
     history: { since: 0, listedAt: 1000, reported: {}, ...history },
   });
-  const [prod, spare] = [inCluster('prod', wiki(BOOTED), ofProd), inCluster('spare', wiki([ran(500)]), ofSpare)];
+  const [prod, spare] = [inCluster('prod', wiki(BOOTED), ofProd), inCluster('spare', restored(400, [ran(500)]), ofSpare)];
   const reportOf = (here: TwinInCluster, there: TwinInCluster) => {
     const pair = judgePair(101, here, there);
     return pair ? `${here.cluster}${pair.wasFoundRunning ? ' found' : ''}${pair.isUnseen ? ' unseen' : ''}` : [];

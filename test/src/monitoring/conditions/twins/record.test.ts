@@ -28,25 +28,27 @@ function listed(...states: State[]) {
 }
 
 const first = { from: 900, seenAt: 1000, isFirst: true };
+const ended = { ...first, until: 1000, endSeenAt: 2000 };
 
 // biome-ignore format: one case on each line
 test.each<[string, State[], object[]]>([
   ['a guest that goes on running has one run', [since(900), since(905)], [first]],
-  ['a run ends when it was last seen', [since(900), since(900), stopped], [{ ...first, until: 2000 }]],
-  ['a reboot between two lists begins another', [since(900), since(1500)], [{ ...first, until: 1000 }, { from: 1500, seenAt: 2000 }]],
-  ['a guest that was only out of sight has run on', [since(900), unknown, since(900)], [{ ...first, until: 1000 }, { from: 900, seenAt: 3000, wasUnseen: true }]],
-  ['one whose node has booted has not', [since(900), unknown, since(2500)], [{ ...first, until: 1000 }, { from: 2500, seenAt: 3000 }]],
+  ['a run ends when it was last seen', [since(900), since(900), stopped], [{ ...first, until: 2000, endSeenAt: 3000 }]],
+  ['a reboot between two lists begins another', [since(900), since(1500)], [ended, { from: 1500, seenAt: 2000 }]],
+  ['a guest that was only out of sight has run on', [since(900), unknown, since(900)], [ended, { from: 900, seenAt: 3000, wasUnseen: true }]],
+  ['one whose node has booted has not', [since(900), unknown, since(2500)], [ended, { from: 2500, seenAt: 3000 }]],
   ['a stopped VM does not run for its backup', [stopped, () => ({ status: 'running', lock: 'backup', uptime: 5 })], []],
   ['a running one goes on', [since(900), (at) => ({ ...since(900)(at), lock: 'backup' })], [first]],
   ['so does a paused one', [since(900), () => ({ status: 'paused' })], [first]],
-  ['a guest that is restored under its free number begins anew', [since(900), gone, since(2500)], [{ ...first, until: 1000 }, { from: 2500, seenAt: 3000, isFirst: true }]],
-  ['also if its restore lists it without its name', [since(900), gone, () => ({ ...stopped(), name: 'CT101', lock: 'create' }), stopped], [{ ...first, until: 1000 }]],
+  ['a guest that is taken back goes on with its data', [since(900), gone, since(2500)], [ended, { from: 2500, seenAt: 3000 }]],
+  ['also if its restore lists it without its name', [since(900), gone, () => ({ ...stopped(), name: 'CT101', lock: 'create' }), stopped], [ended]],
   ['another guest under that number has no past', [since(900), gone, () => ({ ...stopped(), name: 'shop' })], []],
 ])('%s', (_, states, runs) => expect(listed(...states).guests[101]?.runs).toEqual(runs));
 
-test('only the last runs are kept, and a guest that is gone for 90 days', () => {
+test('only the last runs and the one after the restore are kept, and a guest that is gone for 90 days', () => {
   const history = listed(...Array.from({ length: 9 }, () => (at: number) => since(at - 5)(at)), gone);
-  expect(history.guests[101]).toMatchObject({ runsSince: 1000, goneAt: 10_000, runs: { length: 8 } });
+  expect(history.guests[101]).toMatchObject({ runsSince: 2000, goneAt: 10_000, runs: { length: 8 } });
+  expect(history.guests[101]?.runs[0]).toMatchObject({ seenAt: 1000, isFirst: true });
   recordGuests(history, [], 91 * DAY, { guests: {} });
   expect(history.guests).toEqual({});
 });
@@ -96,6 +98,12 @@ test.each([
   const history = listed(since(900), stopped, since(2500), since(3500));
   recordTasks(history, [{ ...RESTORE, ...more }]);
   expect(history.guests[101]?.runs.map((run) => run.isFirst)).toEqual([true, isFirst, undefined]);
+});
+
+test('a run keeps the time of its restore when another follows, also under a free number', () => {
+  const history = listed(since(900), gone, since(2500));
+  recordTasks(history, [{ ...RESTORE, starttime: 2100, endtime: 2200 }]);
+  expect(history.guests[101]).toMatchObject({ restoredAt: 2100, runs: [{ restoredAt: 500 }, { isFirst: true }] });
 });
 
 test('a restore forgets the MAC address, and a backup task is kept once, with its end', () => {
