@@ -27,7 +27,7 @@ export const deletesKeptDisksCheck = defineCheck({
       for (const kept of await judgeKeptDisksOf(vmid, context)) {
         const disks = kept.disks.filter(({ volid }) => isAtStake(volid));
         if (disks.length === 0) continue;
-        const what = `what was kept since the guest’s recovery. ${describeOldDisks(disks, context)}`;
+        const what = `what was kept since the guest’s restore. ${describeOldDisks(disks, context)}`;
         const code = mayOfferDeletion(disks) ? 'deletes-lost-changes' : 'no-known-copy';
         if (change.kind === 'replace' && type === 'qemu')
           notes.push(`This does not touch ${what} It stays in the config as unused.`);

@@ -27,7 +27,7 @@ export const haMeetsOldDisksCheck = defineCheck({
         if (twin === undefined) continue;
         throwRefusal('conflict', {
           why: `${aside.node} keeps an old ${twin} of the guest. After a failover to ${aside.node}, HA would start it from that old data`,
-          next: cardText`once ${aside.node} is up, delete its old disks as ${commandText('alert list')} shows under “Left to do”, then ask again`,
+          next: cardText`once ${aside.node} is up, delete its old disks as their alert in ${commandText('alert list')} shows, then ask again`,
         });
       }
     }

@@ -8,6 +8,7 @@ import { runsJob } from '../../src/core/operations/replication.ts';
 import type { PlanDangerCode } from '../../src/core/plans/danger-codes.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
+import { briefList } from '../../src/core/text/say-once.ts';
 import { allInSlices } from '../../src/core/waiting/slices.ts';
 import { findNewerData, type NewerData } from '../replication/safeguards/newer-data.ts';
 import { possibleDestinations } from './changes/destinations.ts';
@@ -34,15 +35,36 @@ export const newerDataCheck = defineCheck({
       const risks = await Promise.all(
         ofGuest.map((change) => lossDangers(change, guest, change.kind === 'move' ? afterJobs : newer, context)),
       );
-      return { guest, risks: risks.flat() };
+      return {
+        guest,
+        risks: mergeByCode(risks.flat()),
+        nodes: newer.filter((one) => !afterJobs.includes(one)).map(({ node }) => node),
+      };
     });
     const endangered = found.filter(({ risks }) => risks.length > 0);
+    const risks = endangered.flatMap((one) => one.risks);
     return {
-      risks: endangered.flatMap(({ risks }) => mergeByCode(risks)),
+      risks: context.plan.target.kind === 'node' ? await sayOnceForNode(risks, endangered, context) : risks,
       actions: endangered.map(({ guest }) => ({ guest, action: 'replication.remove', risk: 'disruptive' })),
     };
   },
 });
+
+/** `nodes` are those whose changes a replication of this plan overwrites. */
+type Endangered = { readonly guest: Guest; readonly nodes: readonly string[] };
+
+/** Each guest keeps its own danger for the policies. All get the same sentence, which a card shows once. */
+async function sayOnceForNode(risks: readonly PlanDanger[], endangered: readonly Endangered[], context: CheckContext) {
+  const losing = endangered.filter(({ nodes }) => nodes.length > 0);
+  const visible = new Set((await context.reader.guests()).map(({ vmid }) => vmid));
+  const shown = losing.map(({ guest }) => guest).filter(({ vmid }) => visible.has(vmid));
+  const names = [briefList(shown), shown.length < losing.length ? 'guests that you may not see' : ''].filter(Boolean);
+  const holders = [...new Set(losing.flatMap(({ nodes }) => nodes))].join(' or ');
+  const says = `Deletes the lost changes of ${names.join(', and of ')}. Only ${holders} may have them, so copy what you need first.`;
+  return risks.map((danger) =>
+    losing.some(({ guest }) => guest.vmid === danger.vmid) ? { ...danger, says, brief: danger.says } : danger,
+  );
+}
 
 /** Only HA moves a guest because it was started. */
 async function withoutPlainStarts(changes: readonly OverwritingChange[], context: CheckContext) {
@@ -70,10 +92,7 @@ async function lossDangers(
   if (change.kind === 'replication') {
     const ofJob = newer.filter(({ job }) => job.id === change.job && !(change.how === 'change' && job.disabled));
     const code = change.how === 'remove' ? 'deletes-lost-changes' : 'overwrites-target';
-    if (context.plan.target.kind !== 'node') return dangersFor(ofJob, code, 'This deletes them');
-    // Such a plan names its guests in its summary, and its card shows a sentence once.
-    const says = (node: string) => `Only ${node} may have their last changes, and replication overwrites them there.`;
-    return ofJob.map(({ node }) => ({ code, vmid: guest.vmid, says: `${says(node)} Copy what you need first.` }));
+    return dangersFor(ofJob, code, 'This deletes them');
   }
   if (change.kind === 'start') {
     // While the node is away, a start deletes nothing, and the alert says what must come before it rejoins.

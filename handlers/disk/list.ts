@@ -83,7 +83,7 @@ async function listDisks(wanted: string, context: ReadContext): Promise<CardWith
     const options = { vmid: guest.vmid, volume: volid };
     const isOffered = mayOfferDeletion(record?.disks ?? []);
     return [
-      ...(record ? [`${key} is kept since the guest’s recovery. ${describeOldDisks(old, context)}`] : []),
+      ...(record ? [`${key} is kept since the guest’s restore. ${describeOldDisks(old, context)}`] : []),
       ...(isOffered ? [cardText`To delete ${key}: ${commandText('disk remove', options)}`] : []),
       cardText`To use it again: ${commandText('disk attach', options)}`,
     ];

@@ -33,5 +33,7 @@ export async function readOutageAftermath(store: Store, cluster: string, node: s
   const doubtfulDisks = openReceives(open)
     .filter(({ alert, state }) => state !== 'vanished' || !alert.acknowledged)
     .map(({ alert, news }) => ({ vmid: news.guest?.vmid, alert: alert.id }));
-  return { vmids: [...moved, ...recovered, ...copies].map(({ vmid }) => vmid), copies, pausedJobs, doubtfulDisks };
+  const oldDisksAlert = open.find(({ key }) => key === `kept-disks/${node}`)?.id;
+  const vmids = [...moved, ...recovered, ...copies].map(({ vmid }) => vmid);
+  return { vmids, copies, pausedJobs, doubtfulDisks, oldDisksAlert };
 }

@@ -3,7 +3,7 @@ import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { throwRefusal } from '../../../src/core/failure.ts';
 import { describeOldDisks } from '../../../src/core/old-disks/describe.ts';
-import { mayOfferDeletion } from '../../../src/core/old-disks/judge.ts';
+import { hasNothingOfItsOwn, mayOfferDeletion } from '../../../src/core/old-disks/judge.ts';
 import { findKeptConfig, mayFreeKeptDisks, readKeptConfigsOn } from '../../../src/core/old-disks/read.ts';
 import { freeKeptDiskLines } from '../../../src/core/old-disks/root-lines.ts';
 import { freeKeptDiskStep, removeDiskStep } from '../../../src/core/operations/disk/remove.ts';
@@ -16,7 +16,7 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { asCode, cardText, joinLines } from '../../../src/core/text/card-text.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
-import { locateMissingDisks } from '../../guest/missing-disks.ts';
+import { assertStoragesEnabled, locateMissingDisks } from '../../guest/missing-disks.ts';
 import type { ChosenKeptDisks } from './choose-kept.ts';
 
 /** No token of the bot may free a volume, so the node that keeps a disk deletes it. */
@@ -54,7 +54,8 @@ const disksOnlyOnNode = ({ disks, kept }: ChosenKeptDisks) => disks.filter(({ vo
 function lossDangers(one: ChosenKeptDisks, context: PlanContext): readonly PlanDanger[] {
   const disks = disksOnlyOnNode(one);
   if (disks.length === 0) return [];
-  const says = `${describeOldDisks(disks, context)} That is lost, and so is the way back to its old disks.`;
+  const loss = disks.every(hasNothingOfItsOwn) ? 'This ends the way' : 'That is lost, and so is the way';
+  const says = `${describeOldDisks(disks, context)} ${loss} back to its old disks.`;
   const code = mayOfferDeletion(disks) ? 'deletes-lost-changes' : 'no-known-copy';
   return [{ code, vmid: one.kept.aside.vmid, says }];
 }
@@ -62,7 +63,9 @@ function lossDangers(one: ChosenKeptDisks, context: PlanContext): readonly PlanD
 /** HA moves a config without its disks. The node cannot tell those from old ones of the same name. */
 async function assertOtherDisksExist({ kept: { guest } }: ChosenKeptDisks, context: PlanContext): Promise<void> {
   if (guest?.status !== 'stopped') return;
-  if (!(await locateMissingDisks(await context.everything.guestDetail(guest), context))) return;
+  const detail = await context.everything.guestDetail(guest);
+  await assertStoragesEnabled(detail, context);
+  if (!(await locateMissingDisks(detail, context))) return;
   throwRefusal('conflict', {
     why: `The guest has no disks on ${guest.node}, so it may need these`,
     next: cardText`bring it back first: ${asCode(`{root}recover ${guest.vmid}`)}`,

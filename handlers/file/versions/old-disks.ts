@@ -55,6 +55,16 @@ export async function assertNotOfEarlierGuest(
   });
 }
 
+/** Once the guest has moved home, `from:NODE:live` is its present disk, and no longer the old one beside it. */
+export async function assertNoOldDisksMeant(guest: Guest, sources: Sources): Promise<void> {
+  const { node, vmid } = guest;
+  if (!(await readKeptDisks(guest, (name) => name === node, sources)).some(({ isOwn }) => isOwn)) return;
+  throwRefusal('conflict', {
+    why: `The guest is back on ${node}, so from:${node}:live no longer reads its old disks. They are still kept`,
+    next: cardText`let root copy the file on ${node}, or move the guest to another node and ask again: ${commandText('migrate', { vmid })}`,
+  });
+}
+
 /** Lists what these nodes keep under the guest's number. An earlier guest with that number may have left it. */
 async function readKeptDisks(guest: Guest, isAsked: (node: string) => boolean, { reader, kept }: Sources) {
   const all = await readSetAside(kept, reader.name);

@@ -20,7 +20,13 @@ import { rehearseOnNode } from '../../operations/rehearse-on-node.ts';
 import { neededHaHolds, pauseStep, planHaHolds } from '../../replication/lost-changes/keep-steps.ts';
 import { planReceiveEnd } from '../../replication/receives/receive.ts';
 import { readHaService } from '../ha-and-tags.ts';
-import { assertPoolsAnswer, assertPoolsWork, locateMissingDisks, type MissingDisks } from '../missing-disks.ts';
+import {
+  assertPoolsAnswer,
+  assertPoolsWork,
+  assertStoragesEnabled,
+  locateMissingDisks,
+  type MissingDisks,
+} from '../missing-disks.ts';
 import { linesToKeep, linesToMove, linesToMoveInHa } from './by-hand.ts';
 import type { RecoverIntent, RecoveryRequest } from './intent.ts';
 import { readKeptElsewhere } from './newer-kept-disks.ts';
@@ -61,6 +67,7 @@ export async function planForNodeWithoutDisks(
   const what = `${label} was not started on another node`;
   return refusingAs(what, async () => {
     if (guest.status !== 'stopped') await assertPoolsWork(guest, context);
+    await assertStoragesEnabled(guest, context);
     const located = await locateMissingDisks(guest, context);
     if (!located) {
       await assertPoolsAnswer(guest, context);

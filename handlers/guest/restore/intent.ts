@@ -54,6 +54,12 @@ export type InPlaceIntent = BaseRestoreIntent &
     /** The storage of the safety backup; null where there are no disks to back up. */
     readonly safety?: string | null;
     readonly keptDisks?: readonly KeptDisk[];
+    /** The VM has left these disks behind, and does not get them back by itself. So it is not started. */
+    readonly detached?: readonly DetachedDisk[];
+    /** For that reason, its start at boot is switched off. */
+    readonly bootsNoMore?: true;
+    /** The volids of the disks that the guest has left in the cluster that it comes from. */
+    readonly keptElsewhere?: readonly string[];
     /** Raw lines that the guest has now and the backup has not. */
     readonly newerLines?: readonly string[];
   };
@@ -66,6 +72,9 @@ export type KeptDisk = {
   /** The backup has another drive under that key, so the disk is not attached again. */
   readonly isKeyTaken?: true;
 };
+
+/** `outOfReachOn` is the node that has it, if that is another one or its storage does not answer. */
+export type DetachedDisk = { readonly volid: string; readonly outOfReachOn?: string };
 
 export type OldCopiesIntent = {
   /** Replication jobs that must be made anew. */

@@ -14,6 +14,10 @@ import type { InPlaceIntent, KeptDisk } from './intent.ts';
 
 const holds = ({ disks }: ArchivedGuest, key: string): boolean => disks.some((disk) => disk.key === key && disk.held);
 
+/** The backup may also have a CD drive under that key. */
+export const isKeyTaken = (archived: ArchivedGuest, key: string): boolean =>
+  holds(archived, key) || archived.setup.volumes.some((one) => one.key === key && !isAttachedDisk(one));
+
 /** The disks that a restore of this backup deletes before it unpacks. */
 export function disksDeletedByRestore(guest: GuestDetail, archived: ArchivedGuest): readonly Volume[] {
   const own = volumesDeletedWithGuest(guest);
@@ -52,10 +56,7 @@ export async function findSparedDisks(
   const lines = guest.volumes.some(isAttachedDisk)
     ? await readLeftOutLines(guest, lostDisks, context)
     : await readLinesBeforeFailedRestore(guest, context);
-  // The backup may also have a CD drive under that key.
-  const isTaken = (key: string) =>
-    holds(archived, key) || archived.setup.volumes.some((one) => one.key === key && !isAttachedDisk(one));
-  return lines.map(({ key, line }) => ({ key, line, ...(isTaken(key) && { isKeyTaken: true as const }) }));
+  return lines.map(({ key, line }) => ({ key, line, ...(isKeyTaken(archived, key) && { isKeyTaken: true as const }) }));
 }
 
 async function readLeftOutLines(guest: GuestDetail, lostDisks: readonly Volume[], { everything }: PlanContext) {
@@ -92,7 +93,7 @@ export const nameKeptDisks = (disks: readonly KeptDisk[]): string =>
 
 /** The VM must not start without a disk that it had. */
 export function detachedDisksLines({ keptDisks = [] }: Pick<InPlaceIntent, 'keptDisks'>): readonly string[] {
-  const detached = keptDisks.filter(({ isKeyTaken }) => isKeyTaken);
+  const detached = keptDisks.filter((disk) => disk.isKeyTaken);
   if (detached.length === 0) return [];
   return [
     `The backup has another drive in the place of ${nameKeptDisks(detached)}. That disk keeps its data, but is not attached, so the VM is not started.`,

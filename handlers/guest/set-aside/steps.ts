@@ -12,6 +12,8 @@ export interface SetAsideWork {
   readonly seconds: number;
   readonly mayTwinRun: boolean;
   readonly backup: readonly PlannedStep[];
+  /** An earlier request has backed it up after its shutdown. */
+  readonly isBackedUp?: boolean;
   readonly leaveHa: readonly PlannedStep[];
   /** It is undefined where root, or a second request, has to set the config aside. */
   readonly aside: SetAside | undefined;
@@ -23,7 +25,7 @@ export function stepsToSetAside(work: SetAsideWork): readonly PlannedStep[] {
   const first = [...(guest.status === 'stopped' ? [] : [shutdownOf(work)]), ...backup];
   if (!aside)
     return guest.onboot ? [...first, replaceSettingStep(guest, 'onboot', { before: '1', after: '0' })] : first;
-  const contents = contentsByConfig(guest.volumes, backup.length > 0 ? aside.until : undefined);
+  const contents = contentsByConfig(guest.volumes, backup.length > 0 || work.isBackedUp ? aside.until : undefined);
   return [...first, ...leaveHa, keptContentsStep(aside, contents), ...leaveSteps(aside)];
 }
 

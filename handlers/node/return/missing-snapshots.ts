@@ -2,9 +2,11 @@ import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { unlessFailed } from '../../../src/core/failure.ts';
 import { deleteSnapshotStep } from '../../../src/core/operations/snapshots.ts';
+import { nameGuests } from '../../../src/core/text/say-once.ts';
 import { blocksReplication, readDisksOnNode } from '../../guest/disks-on-node.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 import { forcedDeletionLine } from '../../snapshot/on-node/missing-snapshots.ts';
+import { type ReturnFact, standing, withRootLine } from './facts.ts';
 
 /** Plans the removal of the snapshots that were never replicated. The next replication deletes them on `home` anyway. */
 export async function planMissingSnapshots(guest: Guest, home: string, context: PlanContext) {
@@ -23,7 +25,7 @@ export async function planMissingSnapshots(guest: Guest, home: string, context: 
       steps: [],
       blocksJobs,
       notes: [
-        `the bot may not delete its snapshots that were never replicated. Run on ${node}: ${lines}`,
+        noteForRoot(guest, 'only root may delete its snapshots that were never replicated', node, lines),
         ...unchecked,
       ],
     };
@@ -36,18 +38,22 @@ export async function planMissingSnapshots(guest: Guest, home: string, context: 
       alone: true as const,
     }));
   const memory = missing.flatMap(({ absent }) => absent.filter(({ key }) => key === 'vmstate'));
+  const frees = memory.map(({ volid }) => `pvesm free ${volid}`).join('\n');
   const notes = [
-    `loses the snapshots that were never replicated: ${names.join(', ')}`,
-    ...memory.map(({ volid }) => `their saved memory is not deleted on ${home}. To free it there: pvesm free ${volid}`),
+    standing(nameGuests([guest]), `loses the snapshots that were never replicated: ${names.join(', ')}`),
+    ...(frees ? [noteForRoot(guest, `their saved memory stays on ${home}, until root frees it`, home, frees)] : []),
     ...unchecked,
   ];
   return { steps, blocksJobs, notes };
 }
 
-async function describeUnchecked(guest: Guest, { reader, everything }: PlanContext): Promise<string[]> {
+const noteForRoot = (guest: Guest, says: string, node: string, line: string): ReturnFact =>
+  withRootLine(standing(nameGuests([guest]), says), guest, node, line);
+
+async function describeUnchecked(guest: Guest, { reader, everything }: PlanContext): Promise<ReturnFact[]> {
   const isReplicated = (await everything.replicationJobs()).some((job) => job.guest === guest.vmid);
   if (!isReplicated || (await unlessFailed(() => reader.snapshots(guest)))?.all.length === 0) return [];
-  return [
-    `its snapshots could NOT be checked over SSH. Any that were not replicated before the outage are lost, but stay listed. To compare, on ${guest.node}: zfs list -t snapshot`,
-  ];
+  const says =
+    'its snapshots could NOT be checked over SSH. Any that were not replicated before the outage are lost, but stay listed';
+  return [noteForRoot(guest, says, guest.node, 'zfs list -t snapshot')];
 }

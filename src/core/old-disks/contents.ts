@@ -21,8 +21,16 @@ const keptContentsSchema = z.object({
   lacks: z.array(z.string()).readonly().optional(),
   /** The recovery has told HA to ignore the guest. It goes once HA manages the guest again. */
   isIgnoredByHa: z.boolean().optional(),
+  /** The guest has run on other disks since, or was restored from a backup that is not older than the kept ones. */
+  hasGoneOn: z.boolean().optional(),
+  /** A restore has made the kept disks, and the guest went back to its earlier ones without having run on them. */
+  isNeverUsed: z.boolean().optional(),
 });
 export type KeptContents = z.infer<typeof keptContentsSchema>;
+
+/** A move that backs its guest up after the shutdown records the end of the disks as the time of that backup. */
+export const isSavedAfterShutdown = ({ until }: Pick<SetAside, 'until'>, contents: KeptContents | undefined): boolean =>
+  contents?.since === until;
 
 /** Lists them by {@link setAsideKey}. A record may have none. */
 export async function readKeptContents(kept: Pick<KeptRecords, 'entries'>): Promise<ReadonlyMap<string, KeptContents>> {

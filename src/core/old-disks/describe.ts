@@ -26,6 +26,12 @@ export function describeOldDisks(
   return cardTextAsString(oldDisksText(disks, (at) => formatDayNear(toMs(at), clock.now(), zone)));
 }
 
+const SINCE_RESTORE = {
+  'last-hours': '',
+  newest: ' The guest has not run since its restore, so that is its newest data.',
+  'maybe-newest': ' That may be its newest data: whether the guest has run since its restore is unknown.',
+} as const;
+
 function describeAlike(disks: readonly OldDisk[], sayTime: SayTime): CardText {
   const [first] = disks;
   if (!first) return '';
@@ -33,15 +39,21 @@ function describeAlike(disks: readonly OldDisk[], sayTime: SayTime): CardText {
   const names = disks.map(({ volid }) => volid).join(', ');
   const [is, has, it] = disks.length > 1 ? ['are', 'have', 'them'] : ['is', 'has', 'it'];
   const toEnd = until === undefined ? '' : cardText` until ${sayTime(until)}`;
+  // A container's backup does not record what exclude-path or a .pxarexclude kept out of it.
+  const excluded = (joint: string) => (type === 'lxc' ? `, ${joint} any files that its backups exclude` : '');
   switch (holds.kind) {
     case 'only-copy':
       return cardText`${names} ${is} the only copy of its data${toEnd}: no backup holds ${it}.`;
-    case 'last-hours': {
+    case 'last-hours':
+    case 'newest':
+    case 'maybe-newest': {
       const from = holds.since === undefined ? 'its backup (time unknown)' : sayTime(holds.since);
-      // A container's backup does not record what exclude-path or a .pxarexclude kept out of it.
-      const excluded = type === 'lxc' ? ', and any files that its backups exclude' : '';
-      return cardText`Only ${names} ${has} what it wrote from ${from}${toEnd}${excluded}.`;
+      return cardText`Only ${names} ${has} what it wrote from ${from}${toEnd}${excluded('and')}.${SINCE_RESTORE[holds.kind]}`;
     }
+    case 'saved':
+      return `The backup that followed its shutdown holds ${names}${excluded('except')}.`;
+    case 'never-used':
+      return `The guest never ran on ${names}, which ${has} nothing that it wrote.`;
     case 'maybe-newer':
       return cardText`${names} may be newer than the backup of ${vmid} from ${sayTime(holds.since)}.`;
     case 'leftover':

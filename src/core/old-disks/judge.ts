@@ -1,5 +1,6 @@
 import type { SetAside } from '../store/set-aside.ts';
-import type { KeptContents } from './contents.ts';
+import { isSavedAfterShutdown, type KeptContents } from './contents.ts';
+import type { GoneOn } from './gone-on.ts';
 
 /** This judge says what a disk holds that no guest uses. Every card that names or deletes such a disk asks it. */
 
@@ -11,6 +12,8 @@ export interface KeptDiskEvidence {
   readonly contents: KeptContents | undefined;
   /** Where the rest of its data is: in the guest, in backups of a guest that is gone, or nowhere. */
   readonly otherCopy: 'guest' | 'backup' | 'none' | 'unknown';
+  /** It is undefined if the guest is gone. */
+  readonly goneOn?: GoneOn | undefined;
 }
 
 /** No guest has the number in the disk's name, and no config names it. */
@@ -28,6 +31,12 @@ export type OldDiskData =
   | { readonly kind: 'only-copy' }
   /** Only what was written after `since` is nowhere else. That time may be unknown. */
   | { readonly kind: 'last-hours'; readonly since: number | undefined }
+  /** The same, and the guest has not run since its restore, or is not known to have. */
+  | { readonly kind: 'newest' | 'maybe-newest'; readonly since: number | undefined }
+  /** A backup that followed the shutdown of its guest holds it. */
+  | { readonly kind: 'saved' }
+  /** Its guest has never run on it. */
+  | { readonly kind: 'never-used' }
   /** Its guest has vanished, and may have written to it after its last backup. */
   | { readonly kind: 'maybe-newer'; readonly since: number }
   /** Somebody has destroyed its guest. */
@@ -53,14 +62,21 @@ export function judgeOldDisk(evidence: KeptDiskEvidence | GuestlessDiskEvidence)
   return { volid, vmid, type, name, until, holds: dataOfKeptDisk(evidence) };
 }
 
-function dataOfKeptDisk({ volid, aside, contents, otherCopy }: KeptDiskEvidence): OldDiskData {
-  if (contents?.unsaved.includes(volid)) return { kind: 'only-copy' };
+function dataOfKeptDisk({ volid, aside, contents, otherCopy, goneOn }: KeptDiskEvidence): OldDiskData {
+  if (contents?.unsaved.includes(volid) && !contents.isNeverUsed) return { kind: 'only-copy' };
   if (otherCopy === 'none') return { kind: 'only-copy' };
+  const isSaved = isSavedAfterShutdown(aside, contents);
+  // The guest has arrived in another cluster, from the backup that followed its shutdown or from a later one.
+  if (aside.isNumberHeld && isSaved && contents?.hasGoneOn) return { kind: 'saved' };
   if (otherCopy === 'unknown') return { kind: 'unknown' };
   // No restore has shown yet that the backup can be read.
   if (aside.isNumberHeld) return { kind: 'unknown' };
   if (!contents) return { kind: 'unknown' };
-  return { kind: 'last-hours', since: contents.since };
+  if (isSaved) return { kind: 'saved' };
+  if (contents.isNeverUsed) return { kind: 'never-used' };
+  const { since } = contents;
+  if (goneOn === 'no') return { kind: 'newest', since };
+  return { kind: goneOn === 'unknown' ? 'maybe-newest' : 'last-hours', since };
 }
 
 function dataOfGuestlessDisk({ wasDestroyed, lastBackup }: GuestlessDiskEvidence): OldDiskData {
@@ -70,9 +86,13 @@ function dataOfGuestlessDisk({ wasDestroyed, lastBackup }: GuestlessDiskEvidence
   return { kind: 'maybe-newer', since: lastBackup };
 }
 
+/** Nothing that its guest wrote is only there. */
+export const hasNothingOfItsOwn = ({ holds }: OldDisk): boolean =>
+  holds.kind === 'saved' || holds.kind === 'never-used';
+
 /**
  * Whether a card may have a line or a button that deletes these disks of one config. The way back to an only copy needs
  * the other disks too, so they stay with it.
  */
 export const mayOfferDeletion = (disks: readonly OldDisk[]): boolean =>
-  disks.every(({ holds }) => holds.kind === 'last-hours' || holds.kind === 'leftover');
+  disks.every(({ holds }) => ['last-hours', 'saved', 'never-used', 'leftover'].includes(holds.kind));

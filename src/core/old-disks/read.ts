@@ -10,6 +10,7 @@ import { readSetAside, type SetAside, setAsideKey } from '../store/set-aside.ts'
 import { mapWithLimit } from '../waiting/slices.ts';
 import { contentsBesideBackup, contentsBesideGuest, type KeptContents, readKeptContents } from './contents.ts';
 import { findKeptDisks, type KeptDisks } from './find-kept.ts';
+import { type GoneOn, readGoneOn } from './gone-on.ts';
 import { judgeOldDisk, type KeptDiskEvidence, type OldDisk } from './judge.ts';
 import { isGuestOfRecord } from './lacks.ts';
 
@@ -27,9 +28,19 @@ export interface JudgedKeptDisks extends KeptDisks {
   readonly contents: KeptContents | undefined;
   /** Otherwise `contents` were worked out from the kept config. */
   readonly isRecorded: boolean;
-  /** The guest that has gone on without these disks, unless it is gone or another has its number. */
+  /** The guest that these disks belonged to, unless it is gone or another has its number. */
   readonly guest: Guest | undefined;
+  /** It is undefined without a guest or without disks, and while the restore has not ended. */
+  readonly goneOn?: GoneOn | undefined;
 }
+
+/** The guest has never run since its restore, and the node is back with its disks. Going back to them is the next step. */
+export const waitsForOldDisks = ({ goneOn, isUnchecked, disks }: JudgedKeptDisks): boolean =>
+  goneOn === 'no' && !isUnchecked && disks.some(({ holds }) => holds.kind !== 'never-used');
+
+/** Files can be read only from a container's disk on ZFS, and only while the guest is on another node. */
+export const hasReadableFiles = ({ aside, guest, volids }: JudgedKeptDisks): boolean =>
+  guest !== undefined && guest.node !== aside.node && volids.some((volid) => volid.includes(':subvol-'));
 
 /** Finds which disks of these records are left, and what they hold. `records` are the newest first. */
 export async function judgeKeptDisks(
@@ -53,8 +64,9 @@ export async function judgeKeptDisks(
     if (volids.length === 0) return { ...one, disks: [], contents: ofRecord, isRecorded, guest };
     const contents = ofRecord ?? (one.isUnchecked ? undefined : await workOutContents(aside, guest, sources));
     const otherCopy = await findOtherCopy(one, guest, listed, reader);
-    const disks = volids.map((volid) => judgeOldDisk({ volid, aside, contents, otherCopy }));
-    return { ...one, disks, contents, isRecorded, guest };
+    const goneOn = guest && !aside.isNumberHeld ? await readGoneOn(aside, contents, guest, reader) : undefined;
+    const disks = volids.map((volid) => judgeOldDisk({ volid, aside, contents, otherCopy, goneOn }));
+    return { ...one, disks, contents, isRecorded, guest, goneOn };
   });
 }
 

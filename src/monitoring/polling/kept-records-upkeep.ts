@@ -78,11 +78,17 @@ export async function updateKeptContents(
 ): Promise<readonly JudgedKeptDisks[]> {
   const updated: JudgedKeptDisks[] = [];
   for (const one of found) {
-    const contents = await findNewContents(one, sources);
+    const contents = withGoneOn(one, await findNewContents(one, sources));
     if (contents) await write(parts, KEPT_CONTENTS_RECORDS, one.aside, contents);
     updated.push(contents ? { ...one, contents } : one);
   }
   return updated;
+}
+
+/** Proxmox forgets the task that shows it. Contents that were only worked out, and are not worth storing, stay unstored. */
+function withGoneOn({ contents, goneOn, isRecorded }: JudgedKeptDisks, changed: KeptContents | undefined) {
+  const stored = changed ?? (isRecorded ? contents : undefined);
+  return stored && goneOn === 'yes' && !stored.hasGoneOn ? { ...stored, hasGoneOn: true } : changed;
 }
 
 async function findNewContents(

@@ -6,6 +6,7 @@ import {
   judgeKeptDisks,
   mayFreeKeptDisks,
   type OldDiskSources,
+  waitsForOldDisks,
 } from '../../core/old-disks/read.ts';
 import type { Plan } from '../../core/plans/plan.ts';
 import { type KeptRecord, storedRecords } from '../../core/store/kept-records.ts';
@@ -115,6 +116,7 @@ export class SetAsidePoller {
     await this.#followRestoresByRoot(all, memory, at);
     await this.#followVanishedGuests(memory, at);
     const records = all.filter((record) => !gone.includes(setAsideKey(record)));
+    if (records.length === 0) delete world.newerOldDisks;
     if (records.length === 0 && Object.keys(open).length === 0) return;
     const situation = JSON.stringify(
       records.map((record) => {
@@ -129,6 +131,10 @@ export class SetAsidePoller {
       await recordConfigsKeptByRoot(swap, all, sources, this.#parts);
     await forgetNamesInUse(found, this.#parts);
     await releaseNumbersOfAway(this.#away, found, sources, this.#parts);
+    const waiting = found.filter(waitsForOldDisks).toReversed();
+    if (waiting.length > 0)
+      world.newerOldDisks = Object.fromEntries(waiting.map(({ aside }) => [aside.vmid, aside.node]));
+    else delete world.newerOldDisks;
     // A node that has just returned needs a moment to list its storages.
     const isSettled = found.every(({ aside, isUnchecked }) => !isUnchecked || !nodes[aside.node]);
     this.#last = { situation, at: isSettled ? at : at - LIST_DISKS_EVERY + MINUTE };

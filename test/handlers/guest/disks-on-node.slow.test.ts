@@ -134,7 +134,7 @@ test('without SSH, a job that fails on missing memory is mended, the card has th
   await world.alice.reads('not all its guests are back', 'Still on another node: 101');
   site.cluster.dropVolume('local-zfs:vm-101-cloudinit', 'pve2');
   await world.alice.says('node return pve2');
-  await site.approve('To pve2: 101');
+  await site.approve('return pve2 to normal');
   await world.alice.says('snapshot delete 101 plain');
   await site.approve('snapshot plain');
   expect(world.guest(101)).toMatchObject({ node: 'pve2', snapshots: [], lock: undefined });

@@ -86,3 +86,31 @@ describe('a guest with a disk of another number', () => {
     expect(why).not.toContain('9999');
   });
 });
+
+describe('a stopped guest whose storage is disabled', () => {
+  const withStorage = (parts: object) => {
+    const world = moved([]);
+    const storages = Object.entries(world.storages).map(([node, all]) => [
+      node,
+      all.map((one) => (one.id === 'local-zfs' ? { ...one, active: false, disabled: true, ...parts } : one)),
+    ]);
+    return { ...world, storages: Object.fromEntries(storages) };
+  };
+
+  test.each([
+    ['ct start', { vmid: '110' }],
+    ['ct recover', { vmid: '110' }],
+    ['ct destroy', { vmid: '110' }],
+    ['replication remove', { job: '110-0' }],
+  ])('has not lost its disks, and %s says to enable it', async (command, options) => {
+    const { why, next } = await refusalOf(command, options, withStorage({ isSwitchedOff: true }));
+    expect([why, next]).toEqual([
+      expect.stringContaining('local-zfs is disabled'),
+      expect.stringMatching(/^enable .*ask again$/),
+    ]);
+  });
+
+  test('still lacks its disks where that storage is meant for other nodes', async () => {
+    expect((await refusalOf('ct start', { vmid: '110' }, withStorage({}))).why).toContain('is not on ovh1');
+  });
+});

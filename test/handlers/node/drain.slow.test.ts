@@ -54,7 +54,7 @@ describe('emptying a node and bringing everybody home', () => {
     world.clock.passes(5 * 3_600_000);
     await world.oscar.clicks('Return ovh2', 'Empty, safe to switch off');
     expect(await world.oscar.seesRequest('return node ovh2')).toContain('moves back from ovh1');
-    await world.nina.reads('return node ovh2', 'To ovh2: 103 ', ', 104 mongodb');
+    await world.nina.reads('return node ovh2', 'while they move: ', '103 nutrition', '104 mongodb');
     await world.nina.clicks('Approve', 'return node ovh2');
     await world.oscar.reads('Returned: ovh2 takes guests again', '1 guest moved back');
     const before = await world.oscar.reads('In use again: ovh2, which was drained before');

@@ -192,7 +192,7 @@ test('a node fails, and a second one after it has returned', LONG, async () => {
   const outcome = await loseNode(world, 'pve2');
   expect(count(outcome)).toEqual({ approval: 6, root: 5, none: 4 });
   await bringNodeBack(world, 'pve2', outcome);
-  await world.oscar.reads('Left to do', `vm-${VMIDS.privileged}-disk-0`);
+  await world.oscar.reads('pve2 keeps the old disks', `vm-${VMIDS.privileged}-disk-0`);
   // Its hook script is missing on the other nodes. The guest that HA had given up runs, and is not named.
   await world.oscar.reads('pve2 is back, 205 build NOT started again', '107 shop was down', '205 build was moved to');
   await world.oscar.reads('Guest DOWN: 205 build');

@@ -28,6 +28,8 @@ export function judgedKept(parts: Partial<JudgedKeptDisks> = {}): JudgedKeptDisk
   const { aside = setAside(), volids = [OLD_DISK], contents = { since: aside.until - 3600, unsaved: [] } } = parts;
   const { vmid, type, name } = aside;
   const guest = { vmid, type, name, node: 'ovh1', status: 'running', tags: [], template: false } as const;
-  const disks = volids.map((volid) => judgeOldDisk({ volid, aside, contents, otherCopy: 'guest' }));
+  const disks = volids.map((volid) =>
+    judgeOldDisk({ volid, aside, contents, otherCopy: 'guest', goneOn: parts.goneOn }),
+  );
   return { aside, volids, unusedKeys: {}, contents, isRecorded: true, guest, disks, ...parts };
 }

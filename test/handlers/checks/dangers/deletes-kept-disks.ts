@@ -11,5 +11,5 @@ export const danger: Danger = {
     if (change.kind !== 'remove-disk') Object.assign(guest, { volumes: [...volumes, unused] });
     return { kept: keeping([setAside({ vmid, node: guest.node, volumes: [volid] })]) };
   },
-  said: /kept since the guest’s recovery/,
+  said: /kept since the guest’s restore/,
 };

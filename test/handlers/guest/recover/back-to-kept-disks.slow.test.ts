@@ -51,7 +51,7 @@ test('restored guests move home beside their old disks, go back to them and fort
   const { world, cluster, old } = await restoreWithoutPve2();
   const restored = GUESTS.map(({ vmid }) => diskInUse(world, vmid));
   await returnPve2(world);
-  await world.oscar.reads('Left to do after the outage', 'pve2 keeps old disks of 101', `pvesm free ${old[1]!.volid}`);
+  await world.oscar.reads('pve2 keeps the old disks of 101', `pvesm free ${old[1]!.volid}`);
   await world.oscar.says('storage space node:pve2 storage:local-zfs');
   expect(await world.oscar.reads('Old disks of 101', 'Could go')).not.toContain('pvesm free');
 

@@ -71,8 +71,8 @@ test('one button and one approval replicate the recovered guests and move them h
   expect(await world.oscar.reads('The bot cannot read files', 'vm-101-disk-0')).not.toMatch(/clone|as a copy/);
 
   await world.oscar.clicks('Return pve2 to normal', 'Left to do');
-  await world.nina.reads('Deletes the lost changes of 101 docker, 104 pihole.', 'Offline while moving: 104 pihole.');
-  await world.nina.reads('To pve2: 101 docker, 104 pihole');
+  await world.nina.reads('Deletes the lost changes of 101 docker, 104 pihole.', '104 pihole is offline for up to');
+  await world.nina.reads('101 docker keeps running while it moves');
   await world.nina.clicks('Approve', 'pve2 to normal');
   expect(await runEnds(world)).toBe('done');
   await world.oscar.reads('pve2 is back to normal', '2 guests moved back');

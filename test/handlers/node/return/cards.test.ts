@@ -1,11 +1,22 @@
 import { expect, test } from 'vitest';
 import { previewReturn, type ReturnIntent, returnResult } from '../../../../handlers/node/return/cards.ts';
+import {
+  lacksRoom,
+  type OldDisksOfGuest,
+  type ReturnFact,
+  standing,
+  staying,
+} from '../../../../handlers/node/return/facts.ts';
+import type { Card } from '../../../../src/core/chat/card.ts';
 import { migrateStep } from '../../../../src/core/operations/guest/migrate.ts';
 import type { Plan } from '../../../../src/core/plans/plan.ts';
+import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
+import { blocksIn } from '../../../../src/core/text/folded.ts';
 import { planWith } from '../../../support/commands/scenario.ts';
 import { judgedKept } from '../../../support/commands/set-aside.ts';
 
-const MOVE = migrateStep(judgedKept().guest!, {
+const GUEST = judgedKept().guest!;
+const MOVE = migrateStep(GUEST, {
   target: 'ovh2',
   running: true,
   managed: false,
@@ -32,9 +43,60 @@ test.each<[string, Plan<ReturnIntent>, string, string, string]>([
   expect(returnResult(plan, runWith(state))).toMatchObject({ title, tone });
 });
 
-test('only the result has buttons that make room, and both cards have root’s lines', () => {
-  const [inChat, byRoot] = [planOf({ room: ROOM }), planOf({ room: { ...ROOM, rootLines: ['line'] } })];
+const blocksOf = ({ details = [] }: Card) => details.flatMap(blocksIn).map(({ says }) => says);
+const linesOf = ({ lines = [] }: Card) => lines.map(cardTextAsString).join('\n');
+
+test('only the result has buttons that make room, and both cards have root’s lines in Details', () => {
+  const inChat = planOf({ room: ROOM });
+  const byRoot = planOf({ room: { ...ROOM, guests: [{ vmid: 104, name: 'db', rootBlock: ['one', 'two'] }] } });
   expect(previewReturn(inChat).offers).toBeUndefined();
-  expect(returnResult(inChat, runWith('done')).offers).toMatchObject([{ options: { vmid: '104', node: 'ovh2' } }]);
-  expect([previewReturn(byRoot).code, returnResult(byRoot, runWith('done')).code]).toEqual([['line'], ['line']]);
+  expect(returnResult(inChat, runWith('done')).offers).toMatchObject([
+    { options: { vmid: '104', node: 'ovh2' }, isInDetails: true },
+  ]);
+  expect([previewReturn(byRoot), returnResult(byRoot, runWith('done'))].map(blocksOf)).toEqual([
+    ['one\ntwo'],
+    ['one\ntwo'],
+  ]);
+});
+
+test('a plan of 0.16.0 is drawn whole, and its lines for root no longer share a block', () => {
+  const plan = {
+    ...planOf({ room: { ...ROOM, rootLines: ['one', 'two'] } }),
+    guests: [{ ...GUEST, actions: [] }],
+    risks: [{ code: 'overwrites-target', vmid: 103, says: 'Only ovh2 may have their last changes.' }],
+    observations: [standing('104 db', 'stays on ovh1: it is locked')],
+  } as unknown as Plan<ReturnIntent>;
+  const card = previewReturn(plan);
+  expect([card.summary, blocksOf(card)]).toEqual(['Deletes the lost changes of 103 robotoff.', ['one', 'two']]);
+  for (const drawn of [card, returnResult(plan, runWith('done'))]) expect(linesOf(drawn)).toContain('it is locked');
+});
+
+const kept = (more: Partial<OldDisksOfGuest> = {}): ReturnFact => ({
+  ...standing('Old disks', 'figures'),
+  oldDisks: { guest: GUEST, holds: 'changes', hasReadableFiles: false, alert: 'xt5me', ...more },
+});
+const OTHER = { ...GUEST, vmid: 104, name: 'db' };
+const noRoom = staying(OTHER, lacksRoom('ovh2'), 'figures. Next: free space on ovh2');
+const neverRan = staying({ ...OTHER, status: 'stopped' }, 'Newer.', 'figures', { goesBack: true });
+const withFacts = (...observations: ReturnFact[]) =>
+  ({ ...planOf({}), guests: [{ ...GUEST, actions: [] }], observations }) as unknown as Plan<ReturnIntent>;
+
+// biome-ignore format: this is a table
+test.each<[string, ReturnFact[], RegExp]>([
+  ['that the way to old files closes', [kept({ hasReadableFiles: true })], /from:ovh2:live no longer reads the old files of 103/],
+  ['no such thing of a guest that stays away', [kept({ guest: OTHER, hasReadableFiles: true })], /^(?!.*live)/s],
+  ['that a copy is the only one', [kept({ holds: 'only-copy' })], /only copy of a disk of 103/],
+  ['why a guest stays, without figures', [noRoom], /^104 db stays on ovh1. ovh2 has too little space.$/],
+])('the plan of a return says %s', (_, facts, words) => {
+  expect(linesOf(previewReturn(withFacts(...facts)))).toMatch(words);
+});
+
+// biome-ignore format: this is a table
+test.each<[string, ReturnFact[], RegExp, string[]]>([
+  ['a guest has not run since its restore', [kept(), neverRan], /104 db stays down.*Next: start 104 from its old disks/s, ['primary']],
+  ['old disks may be what fills the storage', [kept(), noRoom], /^(?!.*free space).*Next: decide about those disks in alert xt5me/s, []],
+  ['a guest stays for another reason', [noRoom], /Next: .*node return/, []],
+])('the one next step after a return where %s', (_, facts, words, styles) => {
+  const card = returnResult(withFacts(...facts), runWith('done'));
+  expect([linesOf(card), (card.offers ?? []).map(({ style }) => style)]).toEqual([expect.stringMatching(words), styles]);
 });

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { findRoomToMake, wordRoomToMake } from '../../../../handlers/node/return/make-room.ts';
 import type { JudgedKeptDisks } from '../../../../src/core/old-disks/read.ts';
+import { blocksIn } from '../../../../src/core/text/folded.ts';
 import { fakeNodes } from '../../../support/commands/fake-nodes.ts';
 import { judgedKept, OLD_DISK, setAside } from '../../../support/commands/set-aside.ts';
 
@@ -22,6 +23,6 @@ test.each<[string, JudgedKeptDisks[], string[] | undefined]>([
 });
 
 test('root gets lines where the node does not let the bot delete', async () => {
-  const { code, offers } = await offered([judgedKept()], []);
-  expect([String(code).includes(`pvesm free ${OLD_DISK}`), offers]).toEqual([true, undefined]);
+  const { lines, offers } = await offered([judgedKept()], []);
+  expect([lines.flatMap(blocksIn)[0]?.says.includes(`pvesm free ${OLD_DISK}`), offers]).toEqual([true, undefined]);
 });

@@ -20,5 +20,5 @@ test.each<[string, string[], RegExp, ...Given[]]>([
 ])('a snapshot that %s', async (_, names, says, ...given) => {
   const { context, guest } = await afterFailover(...given);
   const { steps, notes } = await planMissingSnapshots(guest, 'ovh3', { ...context, reader: { ...context.reader, ...context.everything } });
-  expect([steps.map(({ name }) => name), notes.join()]).toEqual([names, expect.stringMatching(says)]);
+  expect([steps.map(({ name }) => name), notes.map((note) => JSON.stringify(note)).join()]).toEqual([names, expect.stringMatching(says)]);
 });

@@ -28,5 +28,5 @@ test.each<[string, RegExp, true | undefined, ...Given[]]>([
   ['has a bind mount, which takes root', /pct shutdown 103 && pct set 103 --mp0 \S*\/srv\/media.*shared=1\S* && pct migrate 103 ovh2/, true, withBindMount],
 ])('a guest stays that %s', async (_, why, isStuck, ...given) => {
   const move = await plan(...given);
-  expect([move.step, move.isStuck, move.fact.value]).toEqual([undefined, isStuck, expect.stringMatching(why)]);
+  expect([move.step, move.isStuck, `${move.fact.value}${move.fact.rootLine?.line ?? ''}`]).toEqual([undefined, isStuck, expect.stringMatching(why)]);
 });

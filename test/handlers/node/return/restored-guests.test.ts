@@ -19,6 +19,9 @@ import { keeping, OLD_DISK, setAside } from '../../../support/commands/set-aside
 const recorded = (aside: Partial<SetAside> = {}, contents: Partial<KeptContents> = {}) =>
   around({ kept: keeping([setAside(aside)], 0, { since: 1_794_990_000, unsaved: [], ...contents }) });
 const listing = (...volids: string[]) => answering({ disksOf: async () => volids });
+const restoredOnly = answering({
+  tasks: async () => ({ tasks: [{ type: 'vzrestore', exit: 'OK', start: 1_795_000_100 }] }) as never,
+});
 const jobElsewhere = itsJob({ target: 'ovh4', disabled: true });
 
 async function plan(given: Given[], way: Partial<RestoredWay> = {}) {
@@ -35,6 +38,7 @@ test.each<[string, Given[], Partial<RestoredWay>, RegExp]>([
   ['another guest has its number', [recorded({ name: 'other', mac: 'AA:00:00:00:00:00' })], {}, /^$/],
   ['it is hidden', [hidden(103)], {}, /not returned/],
   ['it is off and lacks a disk', [recorded({}, { lacks: ['mp0'] }), guest(103, { status: 'stopped' })], {}, /without mp0.*recover/],
+  ['it has not run since its restore', [guest(103, { status: 'stopped' }), restoredOnly], {}, /has not run since.*recover/],
   ['replication would overwrite its old disks', [itsJob({ target: 'ovh2' }), answering({ replicationState: async () => [] })], {}, /over its old disks/],
   ['it would fill the storage', [storage('local-zfs', { free: 50 * GIB, total: 900 * GIB })], {}, /too little room/],
 ])('a restored guest stays away if %s', async (_, given, way, why) => {

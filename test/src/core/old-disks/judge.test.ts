@@ -11,6 +11,10 @@ const volid = 'tank:subvol-103-disk-1';
 const aside = { vmid: 103, type: 'lxc' as const, name: 'db', until: 900, isNumberHeld: false };
 const kept: KeptDiskEvidence = { volid, aside, contents: { since: 400, unsaved: [] }, otherCopy: 'guest' };
 const guestless: GuestlessDiskEvidence = { volid, vmid: 103, wasDestroyed: false, lastBackup: 400 };
+const held = { ...aside, isNumberHeld: true };
+const saved = { ...kept, contents: { since: 900, unsaved: [] } };
+const arrived = { ...kept, contents: { ...saved.contents, hasGoneOn: true } };
+const neverUsed = { ...kept, contents: { since: 400, unsaved: [volid], isNeverUsed: true } };
 const HOURS = { kind: 'last-hours', since: 400 } as const;
 const ONLY = { kind: 'only-copy' } as const;
 const UNKNOWN = { kind: 'unknown' } as const;
@@ -25,6 +29,14 @@ test.each<[string, KeptDiskEvidence | GuestlessDiskEvidence, OldDiskData, boolea
   ['one of a destroyed guest with backups', { ...kept, otherCopy: 'backup' }, HOURS, true],
   ['one of a destroyed guest without backups', { ...kept, otherCopy: 'none' }, ONLY, false],
   ['one of a destroyed guest whose backups are unread', { ...kept, otherCopy: 'unknown' }, UNKNOWN, false],
+  ['one whose guest has not run since', { ...kept, goneOn: 'no' }, { kind: 'newest', since: 400 }, false],
+  ['one whose guest may not have', { ...kept, goneOn: 'unknown' }, { kind: 'maybe-newest', since: 400 }, false],
+  ['one that was backed up after the shutdown', saved, { kind: 'saved' }, true],
+  ['such a disk of a guest that has arrived nowhere', { ...saved, aside: held }, UNKNOWN, false],
+  ['such a disk of a guest that has arrived', { ...arrived, aside: held }, { kind: 'saved' }, true],
+  ['one that this backup leaves out', { ...saved, contents: { since: 900, unsaved: [volid] } }, ONLY, false],
+  ['one on which its guest never ran', neverUsed, { kind: 'never-used' }, true],
+  ['such a disk once nothing else is left of its guest', { ...neverUsed, otherCopy: 'none' }, ONLY, false],
   ['a disk of a guest that was destroyed', { ...guestless, wasDestroyed: true }, { kind: 'leftover' }, true],
   ['a disk whose number is merely free', guestless, { kind: 'maybe-newer', since: 400 }, false],
   ['such a disk without any backup', { ...guestless, lastBackup: 'none' }, ONLY, false],

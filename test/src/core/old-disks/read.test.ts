@@ -41,6 +41,7 @@ function judge(...given: Given[]) {
 const destroyed = world({ guests: [] });
 const noBackups = world({ backups: [] });
 const afterDestroy = (exit: string) => world({ tasks: [{ type: 'vzdestroy', id: '103', exit } as never] });
+const goneOn = around({ kept: keeping([ASIDE], 0, { since: 5, unsaved: [], hasGoneOn: true }) });
 const stranger = guest(103, { name: 'other', mac: 'BC:24:11:00:09:09' });
 
 // biome-ignore format: this is a table
@@ -56,7 +57,8 @@ test.each<[string, string, boolean, ...Given[]]>([
   ['a guest of another name cannot be read', 'last-hours', true, stranger, unanswered('guestDetailFromConfig')],
   ['another guest has its number, and backups under it', 'unknown', false, stranger],
   ['a VM that cannot be read has its number', 'unknown', false, guest(103, { type: 'qemu' }), unanswered('guestDetailFromConfig')],
-  ['its guest is lost in turn, and has a backup', 'last-hours', true, guest(103, { status: 'unknown' })],
+  ['its guest is lost in turn, has run, and has a backup', 'last-hours', true, guest(103, { status: 'unknown' }), goneOn],
+  ['its guest is lost in turn, and was never seen running', 'maybe-newest', true, guest(103, { status: 'unknown' })],
   ['its guest is lost in turn, and has none', 'only-copy', true, guest(103, { status: 'unknown' }), noBackups],
   ['its guest was destroyed, and has a backup', 'last-hours', false, destroyed],
   ['its guest was destroyed, and has none', 'only-copy', false, destroyed, noBackups],

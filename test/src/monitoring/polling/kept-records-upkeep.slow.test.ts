@@ -30,12 +30,15 @@ test('a privileged container that root has restored has its old disks listed, an
   await typeAsRoot(`mv ${config} ${config}.kept-7 && pct restore 101 ${file} --storage local-zfs && pct start 101`);
   await simulator.plug('pve2');
   await letTimePass(world, 4);
-  await world.oscar.reads('pve2 keeps old disks of 101 guest101', 'Only local-zfs:subvol-101-disk-0 has what it wrote');
+  await world.oscar.reads(
+    'pve2 keeps the old disks of 101 guest101',
+    'Only local-zfs:subvol-101-disk-0 has what it wrote',
+  );
 
   await world.oscar.says('recover 101 target:pve2');
   const refusal = await world.oscar.reads('did not go back', 'type as root on pve1');
   expect(refusal).not.toContain('--privileged');
   await typeAsRoot(/ls \/etc\/pve.*status\/start/.exec(refusal)![0]);
   expect(runningOn(world, 'pve2')).toEqual([101]);
-  await world.oscar.reads('pve1 keeps old disks of 101 guest101');
+  await world.oscar.reads('pve1 keeps the old disks of 101 guest101');
 });

@@ -1,0 +1,50 @@
+import type { ClusterReader, Guest } from '../cluster/cluster.ts';
+import type { ProxmoxTask } from '../cluster/tasks.ts';
+import { unlessFailed } from '../failure.ts';
+import { taskSucceeded } from '../pve/upid.ts';
+import type { SetAside } from '../store/set-aside.ts';
+import { mapWithLimit } from '../waiting/slices.ts';
+import { isSavedAfterShutdown, type KeptContents } from './contents.ts';
+
+/** Until a restored guest has run, its old disks have all that it ever wrote, and the restored ones only an older part. */
+export type GoneOn = 'yes' | 'no' | 'unknown';
+
+type Reader = Pick<ClusterReader, 'nodes' | 'tasks' | 'guestDetail'>;
+
+export async function readGoneOn(
+  aside: Pick<SetAside, 'until' | 'mayGoHome'>,
+  contents: KeptContents | undefined,
+  guest: Guest,
+  reader: Reader,
+): Promise<GoneOn> {
+  if (contents?.hasGoneOn || isSavedAfterShutdown(aside, contents)) return 'yes';
+  if (guest.status === 'unknown') return 'unknown';
+  let byTasks = await askTasks(guest, Math.floor(aside.until), reader);
+  // A guest that has left in good order may have come back with a newer backup, from another cluster.
+  if (byTasks === 'no' && !aside.mayGoHome && contents?.since === undefined) byTasks = 'unknown';
+  if (byTasks === 'yes' || guest.status === 'stopped') return byTasks;
+  // The list may be that of the failed node, and a stopped VM runs for its backup.
+  const detail = await unlessFailed(() => reader.guestDetail(guest));
+  if (!detail) return 'unknown';
+  return detail.status === 'stopped' || detail.lock ? byTasks : 'yes';
+}
+
+const hasDone = (work: 'start' | 'restore' | 'migrate') => (task: ProxmoxTask) =>
+  [`qm${work}`, `vz${work}`].includes(task.type) && taskSucceeded(task.exit ?? '');
+
+/** Nodes forget their tasks, so only a list that reaches back to the restore shows that no start has followed it. */
+async function askTasks({ node, vmid }: Guest, since: number, reader: Reader): Promise<GoneOn> {
+  const readOn = async (name: string) => (await unlessFailed(() => reader.tasks(name, { since, vmid })))?.tasks;
+  const own = await readOn(node);
+  const lists = [own];
+  const hasStayed = own?.some(hasDone('restore')) && !own.some(hasDone('migrate'));
+  if (!hasStayed) {
+    const others = (await reader.nodes()).filter(({ name }) => name !== node);
+    lists.push(...(await mapWithLimit(others, async ({ name, online }) => (online ? readOn(name) : undefined))));
+  }
+  const tasks = lists.flatMap((list) => list ?? []).sort((a, b) => a.start - b.start);
+  const restore = tasks.find(hasDone('restore'));
+  // An earlier start was one from the old disks.
+  if (tasks.filter(hasDone('start')).some(({ start }) => start >= (restore?.start ?? since))) return 'yes';
+  return restore && !lists.includes(undefined) ? 'no' : 'unknown';
+}
