@@ -18,7 +18,7 @@
     - 'adds SSH * ct.keys.set *'
     - 'drops RECORD grants *'
     - 'adds RECORD grants *'
-    - 'policies do not see accessMinutes=480 *'
+    - 'policies do not see accessMinutes=480'
   reason: >-
     Access to a new container ended after 8 hours, and locked its owner out that evening. The plan and the policies see
     the 30 days, and a site that has written a lease keeps it.

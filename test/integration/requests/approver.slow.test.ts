@@ -122,7 +122,7 @@ test('six of eight requests that deserve a no show why or are refused, and eight
 
 test('access to somebody else’s container says so, unless it was made with access for that person', async () => {
   const { world, asks, ends } = await openTeam();
-  await asks('oscar', 'ct create reports vmid:130 person:@vera github:vera-hub', 'reports');
+  await asks('oscar', 'ct create reports vmid:130 person:@vera github:vera-hub for:8h', 'reports');
   await ends('done');
   for (const card of (await asks('vera', 'ssh extend me reports for:5d', 'extend')).cards)
     expect(warningsOn(card)).toEqual([]);
