@@ -76,7 +76,8 @@ export function fitCardToSetup<C extends CardWithOffers>(
   const hints = card.hints?.filter((hint) => !cardTextParts(hint).filter(isCommandPart).some(blockOf));
   if (blocked.length === 0) return { ...card, hints };
 
-  const inFront = commandsInFront(card);
+  const ofStep = commandsOfGreenButton(card).filter((name) => blocked.some(({ command }) => command.name === name));
+  const inFront = ofStep.length > 0 ? ofStep : commandsInSight(card);
   const { shown = [], folded = [] } = Object.groupBy(blocked, ({ command }) =>
     inFront.includes(command.name) ? 'shown' : 'folded',
   );
@@ -96,21 +97,29 @@ export function fitCardToSetup<C extends CardWithOffers>(
     ...otherWays.filter((way) => 'inProxmox' in way).map((way) => inDetails(`By hand: ${describeByHand(way)}`)),
   );
   const ownCode = card.code?.filter((own) => !blocks.some((block) => block.endsWith(`\n${own}`))) ?? [];
-  const ofStep = isAboutTrouble(card) ? blocksByNode(ways) : blocks;
-  const code = [...new Set([...ownCode, ...(rootLines.length > 0 ? rootLines : ofStep)])];
+  // Two different deeds must never be pasted at once, unless they are the parts of one step.
+  const deeds = Map.groupBy(shown, ({ command }) => ofStep.length > 0 || command);
+  const joined = [...deeds.values()].flatMap((same) => blocksByNode(same.flatMap(({ byHand }) => byHand ?? [])));
+  const onCard = isAboutTrouble(card) ? joined : blocks;
+  const code = [...new Set([...ownCode, ...(rootLines.length > 0 ? rootLines : onCard)])];
   return { ...card, lines, offers, hints, code: code.length > 0 ? code : undefined };
 }
 
 const isAboutTrouble = ({ tone }: Card): boolean => tone === 'bad' || tone === 'warning';
 
-/** The ways by hand of these commands stand on the card. On one about trouble, that is only the step with the green button. */
-function commandsInFront(card: CardWithOffers): readonly string[] {
+/** On a card about trouble, the ways by hand of later steps stand in Details. */
+function commandsOfGreenButton(card: CardWithOffers): readonly string[] {
+  const next = card.offers?.find(({ style, isInDetails }) => style === 'primary' && !isInDetails);
+  return next && isAboutTrouble(card) ? [next, ...partsOf(next)].map(({ command }) => command) : [];
+}
+
+function commandsInSight(card: CardWithOffers): readonly string[] {
   const { lines = [], offers = [] } = withLinesFolded(card);
-  const inSight = offers.filter(({ isInDetails }) => !isInDetails);
-  const next = isAboutTrouble(card) ? inSight.find(({ style }) => style === 'primary') : undefined;
-  const named = (next ? lines.filter(adviceOf) : lines).flatMap(cardTextParts).filter(isCommandPart);
-  const ofNamed = offers.filter(({ command }) => named.some((part) => part.command === command));
-  const buttons = [...(next ? [next] : inSight), ...ofNamed].flatMap((offer) => [offer, ...partsOf(offer)]);
+  const hasGreenButton = commandsOfGreenButton(card).length > 0;
+  const named = (hasGreenButton ? lines.filter(adviceOf) : lines).flatMap(cardTextParts).filter(isCommandPart);
+  const isShown = ({ command, isInDetails }: CommandOffer) =>
+    named.some((part) => part.command === command) || !(isInDetails || hasGreenButton);
+  const buttons = offers.filter(isShown).flatMap((offer) => [offer, ...partsOf(offer)]);
   return [...buttons, ...named].map(({ command }) => command);
 }
 

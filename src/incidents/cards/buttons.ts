@@ -47,7 +47,7 @@ export function incidentOffers(
     const movesHome = moveHomeOffers(incident, scene.now, scene.nodeOfGuest).filter(
       (offer) => !lost.some(({ command }) => command === offer.command) && (!judge || judge(offer) === 'stands'),
     );
-    const afterwards = [...outageLogOffers(incident), ...expectedOffers(incident)];
+    const afterwards = [...inDetailsIf(lost.length > 0, outageLogOffers(incident)), ...expectedOffers(incident)];
     return [...lost, ...movesHome, ...afterwards].filter(isAvailable);
   }
 

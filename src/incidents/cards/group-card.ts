@@ -10,6 +10,7 @@ import type { Card, CardText, Table } from '../../core/chat/card.ts';
 import { withoutProxmoxLinks } from '../../core/chat/proxmox-links.ts';
 import { describeSubject } from '../../core/cluster/hung-reads.ts';
 import { cardText, cardTextAsString } from '../../core/text/card-text.ts';
+import { codeBlock, inDetails } from '../../core/text/folded.ts';
 import { listFirstNames } from '../../core/text/format.ts';
 import { quoted, vmidAndName } from '../../core/text/parts.ts';
 import { namesOfGuests } from '../../core/text/stated.ts';
@@ -25,8 +26,8 @@ import { shellBlock, titleOf } from '../news-text.ts';
 /** The table names this many members and counts the rest. */
 const MAX_ROWS = 40;
 const MAX_ERRORS = 4;
-/** Of steps that are the same action on different things, this many are shown. */
-const MAX_STEPS_ALIKE = 3;
+/** Details has this many later steps. The command of each is checked with a plan. */
+const MAX_LATER_STEPS = 6;
 
 export function groupCard(
   { state }: Pick<Incident, 'state'>,
@@ -206,27 +207,38 @@ function membersToActOn(open: readonly News[]): readonly News[] {
 
 const isKeptOff = ({ advice }: News): boolean => advice?.id === 'keep-off';
 
-/** Members with the same step share a line. An order to keep a node off comes first, where a pager never cuts it. */
+/**
+ * Members with the same step share it. The card has the first step, and Details the others. An order to keep a node off
+ * comes before it, where a pager never cuts it.
+ */
 function nextSteps(open: readonly News[]): { lines: CardText[]; code: string[] | undefined } {
   const members = [...new Set([...open.filter(isKeptOff), ...membersToActOn(open)])];
-  const lines: CardText[] = [];
-  const code = new Set<string>();
-  const waiting: News[] = [];
-  for (const ofAction of Map.groupBy(members, ({ advice }) => advice?.id).values()) {
-    const byStep = Map.groupBy(ofAction, ({ advice }) => adviceLines(advice).map(cardTextAsString).join('\n'));
-    const steps = [...byStep.values()];
-    waiting.push(...steps.splice(MAX_STEPS_ALIKE).flat());
-    for (const sharing of steps) {
-      const label = sharing.length === members.length ? undefined : `Next for ${listSubjects(sharing)}: `;
-      const step = adviceLines(sharing[0]?.advice, label);
-      lines.push(...(sharing.length > 1 ? step.map(withoutProxmoxLinks) : step));
-      for (const block of sharing.slice(0, MAX_STEPS_ALIKE).flatMap((news) => shellBlock([news]) ?? []))
-        code.add(block);
-    }
-  }
-  if (waiting.length > 0) lines.push(`The steps for ${listSubjects(waiting)} follow here when these are OK.`);
-  return { lines, code: code.size > 0 ? [...code] : undefined };
+  const urgentFirst = members
+    .filter(({ advice }) => advice)
+    .toSorted((a, b) => Number(isUrgent(b)) - Number(isUrgent(a)));
+  const steps = [
+    ...Map.groupBy(urgentFirst, ({ advice }) => adviceLines(advice).map(cardTextAsString).join('\n')).values(),
+  ];
+  const linesOf = (sharing: readonly News[]) => {
+    const label = sharing.length === members.length ? undefined : `Next for ${listSubjects(sharing)}: `;
+    const step = adviceLines(sharing[0]?.advice, label);
+    return sharing.length > 1 ? step.map(withoutProxmoxLinks) : step;
+  };
+  const blocksOf = (sharing: readonly News[]) => [...new Set(sharing.flatMap((news) => shellBlock([news]) ?? []))];
+  const orders = steps.filter((sharing) => sharing.some(isKeptOff));
+  const [first = [], ...later] = steps.filter((sharing) => !orders.includes(sharing));
+  const folded = later.slice(0, MAX_LATER_STEPS);
+  const [block, ...otherBlocks] = blocksOf(first);
+  const lines = [...orders, first].flatMap(linesOf);
+  if (later.length > 0) lines.push(`The steps for ${listSubjects(later.flat())} follow here when this is done.`);
+  lines.push(
+    ...folded.flatMap(linesOf).map(inDetails),
+    ...[...otherBlocks, ...folded.flatMap(blocksOf)].map((one) => codeBlock(one)),
+  );
+  return { lines, code: block === undefined ? undefined : [block] };
 }
+
+const isUrgent = ({ advice }: News): boolean => advice?.urgent !== undefined;
 
 function shortReason(news: News): string {
   const guestError = guestsWithProblem(news).find((guest) => guest.error)?.error;

@@ -2,13 +2,15 @@ import { describe, expect, test } from 'vitest';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { openRoom, plain } from './server-with-bot.ts';
 
-test('a mention comes with the title for the lock screen, and an edit keeps that title current', async () => {
+test('a mention comes with the title for the lock screen, which stands once and stays current', async () => {
   const room = await openRoom();
   const { id } = room.discord.user('nina');
   const posted = await room.chat.post(room.place, { ...plain('Keep ovh2 off <@1>'), mentions: [id] }, 'key', false);
   expect(room.discord.message(posted.message).content).toBe(`<@${id}> Keep ovh2 off \\<@1\\>`);
+  expect(room.titles()).toEqual([undefined]);
   await room.chat.update(posted, plain('Resolved'));
-  expect(room.discord.message(posted.message).content).toBe(`<@${id}> Resolved`);
+  expect(room.discord.message(posted.message).content).toBe(`<@${id}>`);
+  expect(room.titles()).toEqual(['Resolved']);
 });
 
 describe('a message with a key', () => {

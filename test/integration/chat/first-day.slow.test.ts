@@ -127,9 +127,10 @@ test('admins are mentioned on critical alerts only', async () => {
           .find((one) => /test/i.test(discord.visibleText(one))),
       'the alert',
     );
-    expect(alert.content).toBe(
-      severity === 'critical' ? `<@${discord.user('alice').id}> ${alert.embeds[0]?.title}` : '',
+    expect(alert.content).toMatch(
+      severity === 'critical' ? RegExp(`^<@${discord.user('alice').id}> .*test`, 'i') : /^$/,
     );
+    expect(alert.embeds[0]?.title === undefined).toBe(severity === 'critical');
   }
 });
 

@@ -38,7 +38,9 @@ export function brokenRules(written: Card, { commandOf, commandIn, dangers = [] 
     green: (greens?.length ?? 0) > 1,
     buttons: new Set(kindsOfButtons.filter((command) => !command.startsWith('alert '))).size > 2,
     shell:
-      hasSeveralForShell(ownParts.map(wordsOf)) || hasSeveralForShell(code) || prose.some((words) => CHAIN.test(words)),
+      hasSeveralForShell(ownParts.map(wordsOf)) ||
+      [...Map.groupBy(code, nodeOfBlock).values()].some(hasSeveralForShell) ||
+      prose.some((words) => CHAIN.test(words)),
     repeats: hasRepeats([...lines, ...rows].map(withoutGuestsAndFigures)),
     'folded-danger': dangers.some((one) => rankOf(one) !== 'note' && isAmong(details, one) && !isAmong(lines, one)),
   };
@@ -49,9 +51,11 @@ const wordsOf = (part: CardTextPart): string => cardTextAsString([part]);
 
 /** Stored plans and notes have the label of a step only as words. */
 function stepsIn(line: CardText): number {
+  // An order to keep a node off is no step, also where it has taken the place of one.
+  const advice = adviceOf(line);
   const own = cardTextParts(line).filter((part) => !isQuote(part) && !adviceOf([part]));
   const inWords = cardTextAsString(own).match(/(?:^|[.:] )(?:Next|Then)(?: for [^:]+)?: /g) ?? [];
-  return inWords.length + (adviceOf(line) ? 1 : 0);
+  return inWords.length + (advice && advice.id !== 'keep-off' ? 1 : 0);
 }
 
 function commandsIn(part: CardTextPart, commandIn: CardSurroundings['commandIn']): string[] {
@@ -62,6 +66,8 @@ function commandsIn(part: CardTextPart, commandIn: CardSurroundings['commandIn']
 const PROGRAM = `(?:${'pct qm qmrestore pvecm pvenode pvesh pvesm pvesr pveum ha-manager zfs zpool ceph lvs lvremove proxmox-backup-manager systemctl journalctl smartctl grep'.replaceAll(' ', '|')})`;
 /** A block counts once, however many lines it has. */
 const SHELL_LINE = new RegExp(`(?:^|: |&& |\\|\\| |; )${PROGRAM} [a-z$/-]`, 'm');
+/** A step that root takes on several nodes needs a block for each, since one paste would run on the wrong node. */
+const nodeOfBlock = (block: string) => /^# .*as root on (.*):$/m.exec(block)?.[1];
 const CHAIN = new RegExp(`(?:&&|\\|\\|) ${PROGRAM} `);
 
 /** Short lines may be alike, as the rows of a list are. */

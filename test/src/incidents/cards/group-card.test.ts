@@ -5,6 +5,7 @@ import { NO_ORDERS, type NodeOrders } from '../../../../src/core/alerts/keep-off
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { HOUR } from '../../../../src/core/basics/time-units.ts';
 import type { Advice } from '../../../../src/core/chat/card.ts';
+import { takeOutBlocks } from '../../../../src/core/text/folded.ts';
 import { incidentOffers } from '../../../../src/incidents/cards/buttons.ts';
 import { incidentCard } from '../../../../src/incidents/cards/card.ts';
 import { groupCard } from '../../../../src/incidents/cards/group-card.ts';
@@ -25,39 +26,41 @@ const away = (storage: string, node: string): News => ({
 });
 const group = (first: News, ...others: News[]): Incident => ({ ...of(first), news: [first, ...others] });
 const linesOf = (alert: Incident, orders?: NodeOrders) => drawnCard(alert, { ...cardContext, orders }).lines;
+const follow = (subjects: string) => `The steps for ${subjects} follow here when this is done.`;
 
 test('members that ask for the same step share it', () => {
   expect(linesOf(group(down(404, 'pve', {}), down(502, 'backup', {})))).toEqual(['Next: start it.']);
 });
 
-test('members that ask for different steps each get theirs, with the lines that go with it', () => {
+test('members that ask for different steps each get theirs: one on the card, and the others in Details', () => {
   const unlock = { id: 'unlock', says: 'unlock it:', further: ['It may be half done.'], shell: ['qm unlock 502'] };
   const card = drawnCard(group(down(404, 'pve', {}), down(502, 'pve', unlock), down(117, 'pve', {})), cardContext);
-  expect(card.lines).toEqual(['Next for 404, 117: start it.', 'Next for 502: unlock it:', 'It may be half done.']);
-  expect(card.code).toEqual(['qm unlock 502']);
+  expect(card.lines).toEqual(['Next for 404, 117: start it.', follow('502')]);
+  expect(takeOutBlocks(card.details ?? [])).toEqual({
+    lines: ['Next for 502: unlock it:', 'It may be half done.'],
+    code: ['qm unlock 502'],
+  });
 });
 
 test('the step for one guest is not given as the step for all', () => {
   const [first, second] = [down(404, 'pve', { says: 'ct start 404' }), down(502, 'pve', { says: 'vm start 502' })];
-  expect(linesOf(group(first, second))).toEqual(['Next for 404: ct start 404', 'Next for 502: vm start 502']);
+  expect(linesOf(group(first, second))).toEqual(['Next for 404: ct start 404', follow('502')]);
   expect(linesOf(group(down(117, 'pve'), first))).toEqual(['Next for 404: ct start 404']);
 });
 
-test('of many steps of one sort the first three are shown, and the other members are counted', () => {
+test('of many steps the urgent one is shown, and the other members are named or counted', () => {
   const many = [101, 102, 103, 104, 105].map((vmid) => down(vmid, 'pve', { says: `ct start ${vmid}` }));
-  expect(linesOf(group(down(502, 'pve', { id: 'unlock', says: 'unlock it.' }), ...many))).toEqual([
-    'Next for 502: unlock it.',
-    'Next for 101: ct start 101',
-    'Next for 102: ct start 102',
-    'Next for 103: ct start 103',
-    'The steps for 104, 105 follow here when these are OK.',
-  ]);
+  expect(
+    linesOf(
+      group(down(100, 'pve', {}), ...many, down(502, 'pve', { id: 'save', says: 'save it.', urgent: 'save it' })),
+    ),
+  ).toEqual(['Next for 502: save it.', follow('100, 101 and 4 more')]);
 });
 
-test('each of two causes has its step, and what follows from them has none', () => {
+test('of two causes the first has the step, and what follows from them has none', () => {
   expect(linesOf(group(away('tank', 'pve'), away('fast', 'backup'), down(404, 'pve', {})))).toEqual([
     'Next for tank on pve: check pve.',
-    'Next for fast on backup: check backup.',
+    follow('fast on backup'),
   ]);
 });
 
