@@ -6,4 +6,6 @@ import type { ShapeRule } from './card-shape.ts';
  */
 export const SHAPE_EXCEPTIONS: Readonly<Record<string, readonly ShapeRule[]>> = {
   baseline: ['commands'],
+  'command rules check': ['commands'],
+  notice: ['commands'],
 };
