@@ -3,6 +3,7 @@ import type { Clock } from '../clock.ts';
 import { asCode, cardText } from '../text/card-text.ts';
 import { countOf } from '../text/format.ts';
 import { namesOfGuests } from '../text/stated.ts';
+import { adviceOf } from './advice.ts';
 import { ALERT_KEYS } from './alert-keys.ts';
 import { isOver } from './closing.ts';
 import { applyExceptions } from './exceptions.ts';
@@ -99,10 +100,17 @@ function withProblemCount(title: string, problems: number, cluster: string | und
   return `${title.slice(0, title.length - end.length)}, with ${countOf(problems, 'open problem')}${end}`;
 }
 
+/** The first lines of a red card may save data, so there the alerts stand just before its next step. */
+function usualPlace({ tone, lines = [] }: Pick<Card, 'tone' | 'lines'>): number {
+  if (tone !== 'bad') return 0;
+  const step = lines.findIndex(adviceOf);
+  return step < 0 ? lines.length : step;
+}
+
 async function withNames<C extends Omit<SummaryCard, 'summary'>>(
   card: C,
   worstFirst: readonly Incident[],
-  { folded = [], alertsAt = 0, lead = '' }: SummaryNotes,
+  { folded = [], alertsAt = usualPlace(card), lead = '' }: SummaryNotes,
   alerts: AlertReader,
 ): Promise<C> {
   const linesOf = async (some: readonly Incident[]): Promise<CardText[]> => {

@@ -194,6 +194,11 @@ describe('what an open alert costs', () => {
     expect((await beside(readerOf([notice]), { ...GREEN, tone: 'plain' })).tone).toBe('plain');
   });
 
+  test('a red card keeps its own first lines', async () => {
+    const { lines } = await beside(readerOf([alertOf(LOCKED)]), { ...GREEN, tone: 'bad' });
+    expect(lines?.map(cardTextAsString)).toEqual(['Checked.', `Trouble ${LOCKED.incident}`]);
+  });
+
   test('the worst come first, and the rest is counted', async () => {
     const warnings = [1, 2, 3, 4, 5, 6].map((n) =>
       alertOf({ kind: 'link-down', severity: 'warning', incident: `link/${n}` }),

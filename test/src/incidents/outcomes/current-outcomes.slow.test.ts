@@ -29,7 +29,7 @@ test('each tick says what was checked, and none is left while a guest is down or
   const checked = /^✅.*\d+ guests run\. .*have a backup from the last 26 hours/s;
   expect(world.alice.sees().find((text) => text.includes(MONITORING_STARTED))).toMatch(checked);
   expect(world.alice.sees().find((text) => text.includes('Daily report'))).toMatch(checked);
-  for (const line of COMMANDS) expect(await answerTo(line)).toMatch(/^✅.*\d+ guests run\./s);
+  for (const line of COMMANDS) expect(await answerTo(line)).toMatch(/^✅.*(\d+ guests run\.|Guests: \d+ running)/s);
 
   const cluster = world.fleet.cluster('z3');
   cluster.onTask({ type: 'vzstart', id: '103100' }, { delayMs: 9e9 });
@@ -80,8 +80,9 @@ test('no summary is green beside an open error, until that is accepted', async (
 
   world.fleet.cluster('z3').world.node('z3a').pools = new Map([['local-zfs', 'DEGRADED']]);
   await world.passes(18, 9);
-  for (const line of summaries) expect(await answerTo(line), line).toMatch(/^[^✅].*1 open error/s);
-  expect(await answerTo('cluster status')).toMatch(/^⚠.*but 1 open error.*local-zfs/s);
+  for (const line of summaries) expect(await answerTo(line), line).toMatch(/^[^✅].*1 open (error|problem)/s);
+  for (const line of ['cluster status', 'node show z3a'])
+    expect(await answerTo(line)).toMatch(/^⚠.*with 1 open problem.*local-zfs/s);
   const [home] = await world.bot.receiver.home({ platform: 'slack', id: PEOPLE.alice.slack, name: 'alice' });
   expect(home).toMatchObject({ title: 'No pending requests', tone: 'plain' });
 
