@@ -5,6 +5,7 @@ import type { RequestRecord } from '../plans/request.ts';
 import type { KeptRecords } from '../store/kept-records.ts';
 import { type GuestNowhere, type RecentlySetAside, readRecentlySetAside, type SetAside } from '../store/set-aside.ts';
 import { cardText, commandText } from '../text/card-text.ts';
+import { inDetails } from '../text/folded.ts';
 import { countOf } from '../text/format.ts';
 import { guestPart, guestsPart } from '../text/parts.ts';
 import { namesOfGuests } from '../text/stated.ts';
@@ -89,22 +90,16 @@ export const countNowhere = ({ length }: readonly GuestNowhere[]): string => `${
 
 const MAX_GROUPS = 3;
 
-/** Guests that went the same way share their sentences and commands. */
+/** Guests that went the same way share their sentences and commands. A card has one command, so the other way is folded. */
 export function describeNowhere(guests: readonly GuestNowhere[]): CardText[] {
-  const groups = Map.groupBy(guests, ({ cluster, node, onward, wasRunning }) =>
-    [cluster, node, onward, wasRunning].join(),
-  );
-  const described = [...groups.values()].map((group) => {
-    const { what, ways } = wordNowhere(group);
-    return cardText`${what}. ${ways}`;
-  });
-  const rest = [...groups.values()].slice(MAX_GROUPS).flat();
-  if (rest.length === 0) return described;
-  return [...described.slice(0, MAX_GROUPS), cardText`Also set aside, and in no cluster: ${namesOfGuests(rest)}`];
+  const wayOf = ({ cluster, node, onward, wasRunning }: GuestNowhere) => [cluster, node, onward, wasRunning].join();
+  const groups = [...Map.groupBy(guests, wayOf).values()];
+  const rest = groups.slice(MAX_GROUPS).flat();
+  const more = rest.length > 0 ? [cardText`Also set aside, and in no cluster: ${namesOfGuests(rest)}`] : [];
+  return [...groups.slice(0, MAX_GROUPS).flatMap(describeGroup), ...more];
 }
 
-/** All of `group` went the same way. */
-export function wordNowhere(group: readonly GuestNowhere[]): { readonly what: CardText; readonly ways: CardText } {
+function describeGroup(group: readonly GuestNowhere[]): CardText[] {
   // A group is never empty.
   const first = group[0]!;
   const { cluster, node, onward, wasRunning } = first;
@@ -112,19 +107,13 @@ export function wordNowhere(group: readonly GuestNowhere[]): { readonly what: Ca
   const what = isOne
     ? cardText`${guestPart(first)} is set aside on ${node}, and exists in no cluster`
     : cardText`These are set aside on ${node}, and exist in no cluster: ${namesOfGuests(group)}`;
-  const vmid = group.map((guest) => guest.vmid).join();
-  const restore = commandText('restore', {
-    vmid,
-    overwrite: 'yes',
-    start: wasRunning ? 'yes' : 'no',
-    cluster: onward ?? '…',
-  });
-  const back = commandText('recover', { vmid: first.vmid, target: node, cluster });
-  const them = guestsPart(group, isOne ? 'it' : 'them');
-  return {
-    what,
-    ways: cardText`To restore ${them} from a backup: ${restore}. To take ${isOne ? 'it' : 'one'} back as it is: ${back}`,
-  };
+  const options = { vmid: group.map(({ vmid }) => vmid).join(), overwrite: 'yes', start: wasRunning ? 'yes' : 'no' };
+  const restore = commandText('restore', { ...options, cluster: onward ?? '…' });
+  const recover = commandText('recover', { vmid: first.vmid, target: node, cluster });
+  const on = cardText`To restore ${guestsPart(group, isOne ? 'it' : 'them')} from a backup: ${restore}`;
+  const back = cardText`To take ${guestPart(first)} back as it is: ${recover}`;
+  if (onward === undefined) return [cardText`${what}. ${back}`, inDetails(on)];
+  return [cardText`${what}. Details has the way back. ${on}`, inDetails(back)];
 }
 
 /** Guests may be parked on purpose, so they cost only the tick. */

@@ -71,8 +71,8 @@ test.each<[string, boolean, Site]>([
 test('guests that went the same way share the way on, and have the way back', async () => {
   const found = await find({ records: [aside, { ...aside, vmid: 311, name: 'wiki', mac: undefined }] });
   expect(describeNowhere(found).map(cardTextAsString)).toEqual([
-    'These are set aside on alder, and exist in no cluster: 310 ledger, 311 wiki. ' +
-      'To restore them from a backup: {root}restore vmid:310,311 overwrite:yes start:yes cluster:south. ' +
-      'To take one back as it is: {root}recover vmid:310 target:alder cluster:north',
+    'These are set aside on alder, and exist in no cluster: 310 ledger, 311 wiki. Details has the way back. ' +
+      'To restore them from a backup: {root}restore vmid:310,311 overwrite:yes start:yes cluster:south',
+    'To take 310 ledger back as it is: {root}recover vmid:310 target:alder cluster:north',
   ]);
 });

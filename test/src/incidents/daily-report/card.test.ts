@@ -114,6 +114,6 @@ test('a guest that is set aside and exists in no cluster is in the report, which
   for (const card of [dailyReportCard(scene), sharedReportCard([scene, { ...scene, cluster: 'south', nowhere: [] }])])
     expect([card.tone, textOf(card)]).toEqual([
       'plain',
-      expect.stringMatching(/310 g310 is set aside.*restore.*recover/),
+      expect.stringMatching(/310 g310 is set aside.*restore.*recover/s),
     ]);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { checkedLines, summarizeOutcomes } from '../../../../../src/core/alerts/outcome-text.ts';
+import { summarizeOutcomes } from '../../../../../src/core/alerts/outcome-text.ts';
 import { DAY, HOUR, MINUTE } from '../../../../../src/core/basics/time-units.ts';
 import { cardTextAsString } from '../../../../../src/core/text/card-text.ts';
 import { outcomesIn } from '../../../../../src/monitoring/outcomes.ts';
@@ -115,7 +115,7 @@ test('a disk that is synced when it is plugged in is named while it is away, wit
   server.datastore().setMounted(false);
   expect(await poll(14 * DAY)).toEqual([]);
   const ofJobs = outcomesIn(watch.memory, now()).filter(({ backupServer }) => backupServer);
-  expect(checkedLines([summarizeOutcomes(ofJobs, { now: 0, zone: 'UTC' }).counts]).map(cardTextAsString)).toEqual([
+  expect(summarizeOutcomes(ofJobs, { now: 0, zone: 'UTC' }).uncompared.map(cardTextAsString)).toEqual([
     'The copy of sync job j on vault was not compared with its source: datastore main is not mounted. Last success: Fri 11 Dec 14:40 UTC.',
   ]);
 });
