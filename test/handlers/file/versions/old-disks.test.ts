@@ -63,3 +63,11 @@ test.each<[string, Parameters<typeof setAside>[0], string]>([
   const picked = pickFileVersion(guest, { path: '/etc/motd' }, 'ovh2:live', { ...context, reader } as never);
   expect(await picked.then(({ source }) => source, String)).toContain(words);
 });
+
+test('once the guest is home, from:NODE:live says that it no longer reads the old disks', async () => {
+  const context = contextOf(scenarioWith(kept({ node: 'ovh1' })));
+  const reader = { ...context.reader, ...context.everything };
+  const guest = await context.reader.findGuest('103');
+  const picked = pickFileVersion(guest, { path: '/etc/motd' }, 'ovh1:live', { ...context, reader } as never);
+  await expect(picked).rejects.toThrow(/no longer reads its old disks/);
+});

@@ -90,3 +90,24 @@ test('a reserved number is refused to another guest, whose backups have the same
     why: expect.stringContaining('reserved'),
   });
 });
+
+// biome-ignore format: this is a table
+test.each<[string, number, object]>([
+  ['that of its shutdown, it has gone on', 1_795_000_060, { since: 1_795_000_000, hasGoneOn: true }],
+  ['an older one, only the old disks have its last hours', 1_794_000_000, { since: 1_794_000_000 }],
+])('if a guest that was backed up as it left comes back from %s', async (_, at, value) => {
+  const context = contextOf(scenarioWith(answering({ backupGuest: async () => parseArchivedConfig(ARCHIVED) }), ...keptWith({}, { since: 1_795_000_000 })));
+  const { steps } = await withOldDisksKept({ ...PLAN, intent: { ...PLAN.intent, at } } as never, GUEST as never, context);
+  expect(steps.find(({ name }) => name === 'contents')?.call).toMatchObject({ value });
+});
+
+test('no undo destroys a VM whose restore takes surviving disks into its config', async () => {
+  const vm = { ...GUEST, type: 'qemu' } as const;
+  const surviving = answering({
+    backupGuest: async () => parseArchivedConfig(''),
+    disksOf: async () => ['tank:vm-103-disk-0'],
+  });
+  const plan = { ...PLAN, steps: [restoreStep(vm, 'b', {})] };
+  const { steps } = await withOldDisksKept(plan as never, vm as never, contextOf(scenarioWith(surviving)));
+  expect([plan.steps[0]?.undo?.length !== undefined, steps[0]?.undo]).toEqual([true, undefined]);
+});
