@@ -21,7 +21,7 @@ import { commandRegistryFor } from '../../src/cli/setup/registry.ts';
 import { versionWithBuild } from '../../src/cli/systemd/version.ts';
 import { openTwoClusters } from '../bin/two-clusters.ts';
 import { LAST_OF_FORMAT_8 as LAST_RELEASE } from '../compatibility/released-commits.ts';
-import { root as repository } from '../integration/manual/pages.ts';
+import { read, root as repository } from '../integration/manual/pages.ts';
 import { CAN_INSTALL_SERVICE, standInForSystemd } from '../src/cli/systemd/systemd-stand-ins.ts';
 import { ed25519 } from '../support/platforms/github-keys.ts';
 import { startSlack } from '../support/platforms/slack.ts';
@@ -151,8 +151,9 @@ test.for(IS_FULL_RUN ? SET_UPS : SET_UPS.slice(0, 1))(
     expect(said.includes(`Bascule 0.3.0 is still in ${at(folder)}`)).toBe(commit === CLONE.commit);
     expect(readFileSync(at('var/lib/bascule/keys/audit.key'), 'utf8')).toBe(auditKey);
 
-    const [, removal = ''] = /WARN +old files: .* sudo (rm .*)/.exec(said) ?? [];
-    await type('root', [removal, 'bascule audit verify']);
+    const [removal = ''] = /^rm -rf .*/m.exec(read('docs/reference/earlier-releases.md')) ?? [];
+    await type(folder, [removal]);
+    await type('root', ['bascule audit verify']);
     expect(['bascule.env', 'bascule.yaml.moved'].filter((name) => existsSync(at(`${folder}/${name}`)))).toEqual([]);
     slack.clock.freeze();
     slack.user('U000ALICE').says('/pve ct list', { channel: 'C000OPS' });

@@ -9,12 +9,12 @@ import { MAX_WRITTEN_FILE_BYTES } from '../../core/text/read-small-file.ts';
 import { savedAnswersFileOf } from '../init/saved-answers.ts';
 import { secretReferencesIn } from './named-files.ts';
 
-/** This file knows the names under which any release has kept secrets and data. */
+/** This file knows the names under which the bot keeps secrets and data. */
 
 const OUT_OF_REACH = ['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'ELOOP'];
 
 /** Lists nothing for a folder that is absent, or closed to this account. */
-export function entriesOf(folder: string) {
+function entriesOf(folder: string) {
   try {
     return readdirSync(folder, { withFileTypes: true });
   } catch (error) {
@@ -57,7 +57,7 @@ export function storeFileIn(config: string): string | undefined {
   return resolve(dirname(config), typeof file === 'string' ? file : 'var/bascule.sqlite');
 }
 
-export function keysFolderIn(config: string): string {
+function keysFolderIn(config: string): string {
   const keys: unknown = readLoosely(config)['keys'];
   return resolve(dirname(config), typeof keys === 'string' ? keys : 'var/keys');
 }
@@ -88,7 +88,7 @@ export const sshKeysIn = (folder: string): readonly string[] =>
 export const secretFilesNamedIn = (config: string): readonly string[] =>
   secretReferencesIn(readSmallText(config), 'file').map((name) => resolve(dirname(config), name));
 
-export const configsIn = (folder: string): readonly string[] =>
+const configsIn = (folder: string): readonly string[] =>
   entriesOf(folder)
     .filter(({ name }) => /(?<!\.example)\.ya?ml$/i.test(name))
     .map(({ name }) => join(folder, name))
