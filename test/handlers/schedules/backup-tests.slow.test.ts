@@ -1,9 +1,7 @@
-import { readFileSync } from 'node:fs';
 import { beforeEach, expect, test } from 'vitest';
 import { backupTests } from '../../../handlers/schedules/backup-tests.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
-import { openTempFolder } from '../../support/temp-folder.ts';
 
 let world: World;
 beforeEach(async () => {
@@ -31,16 +29,4 @@ test('the search for a backup does not ask every node about a storage that they 
   await world.oscar.says('backup test 120');
   await world.oscar.reads('has no backup of CT 120');
   expect(asked(/\/storage\/backups\/content/)).toHaveLength(2);
-});
-
-test('the manual’s policy keeps a tagged guest out of the tests, and the next guest is tested', async () => {
-  const manual = readFileSync(new URL('../../../docs/backups.md', import.meta.url), 'utf8');
-  const { folder, put } = openTempFolder();
-  put('site.cedar', /```cedar\n(.*?)```/s.exec(manual)?.[1] ?? '');
-  const config = { automations: { 'backup-tests': { enabled: false } }, policy: { directory: folder } };
-  const site = await openTestWorld({ watch: true, automations: [backupTests], config });
-  for (const vmid of [115, 120]) site.simulator.backups.add(vmid, { storage: 'backups' });
-  site.guest(115)!.config['tags'] = 'no-test';
-  await site.runs('backup-tests');
-  expect((await site.becomes('done', 'backup test')).plan.target.id).toBe('120');
 });

@@ -1,7 +1,10 @@
 import { DateTime } from 'luxon';
 import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { read } from '../../../integration/manual/pages.ts';
 import { OPS, type World } from '../../../support/fakes/bot-world.ts';
 import { listen } from '../../../support/platforms/loopback.ts';
+import { openTempFolder } from '../../../support/temp-folder.ts';
 import { container, MINUTE, ON_CALL, onCopies, openSite, passes, runsEnd, turnClocks, vm, vmidsOf } from './site.ts';
 
 const [NEVER_BOOTS, USB, LARGE, NO_AGENT, DAMAGED] = [101, 102, 103, 104, 111];
@@ -81,4 +84,29 @@ test('in 35 nights every guest boots from its backup or is named with the reason
     true,
   );
   expect(simulator.world.volumes.filter(({ vmid }) => vmid && !world.guest(vmid))).toEqual([]);
+});
+
+const MANUAL = read('docs/backups.md');
+const [, TURNED_OFF = ''] = /To turn the tests off, write `(.*?)`/.exec(MANUAL) ?? [];
+const [, POLICY = ''] = /```cedar\n(.*?)```/s.exec(MANUAL) ?? [];
+
+test.each([
+  ['without the manual’s policy, the tagged guest is tested first', 'backup-tests: {}', '', [100]],
+  ['the manual’s policy leaves the tagged guest out, and the next is tested', 'backup-tests: {}', POLICY, [101]],
+  ['the manual’s setting stops all tests', TURNED_OFF, '', []],
+])('in one night, %s', async (_, setting, policy, expected) => {
+  const { folder, put } = openTempFolder();
+  put('site.cedar', policy);
+  const config = { automations: parse(setting), policy: { directory: folder } };
+  const world = await openSite([container(100, 'archive'), container(101, 'wiki')], { config });
+  world.guest(100)!.config['tags'] = 'no-test';
+  await passes(world, msUntil(world, 4, 40));
+  for (let minutes = 0; minutes <= 140; minutes += 11) {
+    world.bot.schedules.tick();
+    await world.bot.schedules.settled();
+    await runsEnd(world);
+    await passes(world, 11 * MINUTE);
+  }
+  const tests = await world.store.requests({ commands: ['backup test'] });
+  expect(tests.map(({ plan, state }) => [plan.target.vmid, state])).toEqual(expected.map((vmid) => [vmid, 'done']));
 });
