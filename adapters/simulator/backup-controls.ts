@@ -58,6 +58,7 @@ export class BackupControls {
     if (storage.place?.['encryption-key']) backup.keyFingerprint ??= storage.place['encryption-key'];
     if (!storage.shared) backup.node = guest.node;
     world.volumes.push(backup);
+    world.data.backUp(guest, backup, ctime);
     this.#disks.backUp(guest, backup);
     return backup;
   }

@@ -109,7 +109,7 @@ export function attachNewDisk(call: RouteCall, guest: SimulatedGuest, key: strin
     propertyValue(String(call.params[key]), 'format'),
   );
   const kept = options.filter((option) => !option.startsWith('format='));
-  plugIn(guest, key, [volid, ...[...kept, `size=${gib}G`].sort()].join(','));
+  plugIn(call, guest, key, [volid, ...[...kept, `size=${gib}G`].sort()].join(','));
 }
 
 /** Whether a setting gives a key to a volume that the guest has as an unused disk. */
@@ -130,12 +130,13 @@ export function attachUnusedDisk(call: RouteCall, guest: SimulatedGuest, key: st
     if (!options.some((option) => option.startsWith('size='))) options.push(`size=${volume.size / GIB}G`);
   }
   const unusedKey = findUnusedKey(guest.config, volid);
-  plugIn(guest, key, [volid, ...options.sort()].join(','));
+  plugIn(call, guest, key, [volid, ...options.sort()].join(','));
   if (unusedKey !== undefined) delete guest.config[unusedKey];
 }
 
 /** A replaced disk is kept as an unused one, unless it is a root disk. */
-function plugIn(guest: SimulatedGuest, key: string, line: string): void {
+function plugIn({ world }: RouteCall, guest: SimulatedGuest, key: string, line: string): void {
+  world.data.flush(guest);
   if (guest.running && !canPlugIn(guest, key)) {
     guest.pending = { ...guest.pending, [key]: line };
     return;
@@ -200,6 +201,7 @@ function moveDisk(call: RouteCall, kind: SimulatedGuest['kind']): string {
       if (old.used > storage.total - call.world.used(guest.node, storage)) throw new Error('No space left on device');
       const copy = allocateVolume(call, guest, storage, configuredDiskBytes(guest, key) / GIB, call.params.format);
       copy.used = old.used;
+      call.world.data.copy(old, copy);
       guest.config[key] = line.replace(oldVolid, copy.volid);
       if (isParamOn(call, 'delete')) call.world.dropVolume(oldVolid, guest.node);
       else keepAsUnused(guest, oldVolid);

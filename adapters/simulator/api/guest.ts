@@ -101,6 +101,7 @@ function updateContainerConfig(call: RouteCall): null {
 /** Deleting a mount point leaves its volume as an unused disk. Deleting that unused disk destroys the volume. */
 function deleteSetting(call: RouteCall, guest: SimulatedGuest, key: string): void {
   const volid = volidIn(guest.config[key] ?? '');
+  call.world.data.flush(guest);
   if (/^(mp|unused)\d+$/.test(key)) delete guest.config[key];
   // A key that is only pending stays so (VE 9.2.11).
   else if (key in guest.config) setGuestSetting(guest, key, null);

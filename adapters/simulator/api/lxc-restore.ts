@@ -162,6 +162,7 @@ async function restoreFromArchive(
   const bindMounts = isRoot(call) ? Object.entries(archived).filter(isBindMount) : [];
   guest.config = { ...settings, ...Object.fromEntries([...bindMounts, ...diskLines]) };
   setIdentity(world, guest, identity);
+  world.data.restore(backup, guest);
   call.disks.restore(backup, guest);
   if (backup.firewall !== undefined) call.state.firewalls.set(guest.vmid, backup.firewall);
   guest.lock = undefined;

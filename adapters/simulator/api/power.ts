@@ -6,7 +6,7 @@ import type { SimulatedGuest } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import { warnWithoutNesting } from '../cluster/template-system.ts';
 import { hasNewestRules } from '../cluster/versions.ts';
-import { haltGuest, haSidOf, type World } from '../cluster/world.ts';
+import { haSidOf, type World } from '../cluster/world.ts';
 import {
   type ApiRoute,
   badParameters,
@@ -63,13 +63,14 @@ function checkDisks(world: World, guest: SimulatedGuest): void {
     if (!/^(rootfs|mp\d+|scsi\d+|virtio\d+)$/.test(key) || String(value).startsWith('/')) continue;
     if (String(value).includes('media=cdrom')) continue;
     const volid = volidIn(value);
-    const poolError = world.poolError(guest.node, volid.split(':')[0]!);
+    const [storage = '', name = ''] = volid.split(':');
+    if (world.state.storages.get(storage)?.isDisabled) throw new Error(`storage '${storage}' is disabled`);
+    const poolError = world.poolError(guest.node, storage);
     if (poolError) throw new Error(poolError);
     const exists = world.volumes.some(
       (each) => each.volid === volid && (each.node === undefined || each.node === guest.node),
     );
     if (exists) continue;
-    const [storage = '', name = ''] = volid.split(':');
     if (hasNewestRules(world, world.node(guest.node)))
       throw new Error(`volume ${name} does not exist on storage ${storage}`);
     throw new Error(`zfs error: cannot open 'rpool/data/${name}': dataset does not exist`);
@@ -128,7 +129,7 @@ export async function stopGuest(
   if (guest.kind === 'qemu') await waitForVm(context, guest, run, verb);
   if (!guest.running) return;
   context.world.reports.beforeChange(guest);
-  haltGuest(guest);
+  context.world.halt(guest);
   applyPendingSettings(guest);
   recordPowerChange(context, verb, guest, run);
 }
@@ -146,9 +147,10 @@ function canStart(world: World, guest: SimulatedGuest): boolean {
 async function rebootGuest(context: PowerContext, guest: SimulatedGuest, run: TaskRun, verb: Verb): Promise<void> {
   await run.pass(0.5, 'stopping');
   if (guest.kind === 'qemu') await waitForVm(context, guest, run, verb);
-  if (guest.hung === 'kernel') haltGuest(guest);
+  context.world.data.flush(guest);
+  if (guest.hung === 'kernel') context.world.halt(guest);
   applyPendingSettings(guest);
-  if (!canStart(context.world, guest)) return haltGuest(guest);
+  if (!canStart(context.world, guest)) return context.world.halt(guest);
   guest.running = true;
   guest.startedAt = context.world.clock.now();
   guest.pid = context.tasks.nextPid();

@@ -215,6 +215,7 @@ async function copyVm(call: RouteCall, original: SimulatedGuest, vm: SimulatedGu
   if (description !== undefined) config.description = storedConfigValue('description', description);
   vm.config = config;
   beginFreeze(call.world, original);
+  call.world.data.clone(original, vm);
   copyFiles(call, original, vm);
   await run.pass(0.1, 'complete');
 }
@@ -252,6 +253,7 @@ function startContainerClone(call: RouteCall): string {
       for (const disk of disks)
         config[disk.key] = disk.line.replace(/^[^,]+/, allocateContainerVolume(call, vmid, disk).volid);
       await run.pass(1, 'copying');
+      call.world.data.clone(original, copy, snapname);
       copyFiles(call, original, copy);
     }).finally(() => delete original.lock),
   );

@@ -169,6 +169,7 @@ async function restoreFromArchive(
     call.world.reports.beforeChange(guest);
     guest.config = { ...mergeConfig(call, archived), ...diskLines };
     setIdentity(world, guest, identity);
+    world.data.restore(backup, guest);
     rescan(call, guest, unusedVolids, run);
     await run.pass(0.2, 'complete');
   } catch (error) {

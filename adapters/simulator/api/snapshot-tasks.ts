@@ -5,7 +5,6 @@ import { replicatableVolumes, replicationStateOn } from '../cluster/replication.
 import type { SimulatedGuest, SimulatedReplicationJob, SimulatedSnapshot } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import { requireRoomToAllocate } from '../cluster/thick-lvm.ts';
-import { haltGuest } from '../cluster/world.ts';
 import type { SimulatedDisk } from '../disks/index.ts';
 import { guestKindLabel, isParamOn, type RouteCall, recordEffect } from './call.ts';
 import { volidIn } from './formats.ts';
@@ -122,6 +121,7 @@ export async function createSnapshot(
     guest.lock = undefined;
     throw error;
   }
+  call.world.data.takeSnapshot(guest, name);
   if (snapshot.vmstate) saveMemory(call, guest, snapshot);
   snapshot.snapstate = undefined;
   guest.lock = undefined;
@@ -182,6 +182,7 @@ export async function deleteSnapshot(
   }
   if (snapshot.vmstate) call.world.dropVolume(String(snapshot.config['vmstate']), guest.node);
   guest.snapshots = guest.snapshots.filter((each) => each !== snapshot);
+  call.world.data.deleteSnapshot(guest, snapshot);
   for (const disk of call.disks.ofGuest(guest)) disk.drop((each) => each.name === name);
   for (const each of guest.snapshots) if (each.parent === name) each.parent = snapshot.parent;
   if (guest.parent === name) guest.parent = snapshot.parent;
@@ -274,7 +275,7 @@ export async function rollBackToSnapshot(
   if (wanted.snapstate) throw new Error(`unable to rollback to incomplete snapshot (snapstate = ${wanted.snapstate})`);
   checkLock(guest);
   call.world.reports.beforeChange(guest);
-  haltGuest(guest);
+  call.world.halt(guest);
   guest.lock = 'rollback';
   await run.pass(0.4, 'rolling back');
   renewChainVolumes(call, guest, wanted, run);
@@ -288,6 +289,7 @@ export async function rollBackToSnapshot(
   delete guest.pending;
   guest.parent = name;
   guest.lock = undefined;
+  call.world.data.rollBack(guest, name);
   for (const listener of call.world.onRollback) listener(guest, name);
   recordSnapshotEffect(call, 'rollback', guest, name, run);
   if (call.params.start !== '1' && !wanted.vmstate) return;

@@ -1,7 +1,6 @@
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
-import { haltGuest } from '../cluster/world.ts';
 import type { RouteCall } from './call.ts';
 
 /** A container is off while it is copied, and a VM only until the copy begins. Both start again even after a failure. */
@@ -12,7 +11,7 @@ export async function writeInStopMode(
   write: () => Promise<void>,
 ): Promise<void> {
   const stoppedAt = world.clock.now();
-  haltGuest(guest);
+  world.halt(guest);
   try {
     await run.pass(0, 'stopped');
     if (guest.kind === 'lxc') await write();

@@ -9,7 +9,7 @@ import { assertGuestCanStart, hostDevicesOf, unmappedDevicesOn } from './start-r
 import type { SimulatedGuest, SimulatedReplicationJob } from './state.ts';
 import type { TaskRun } from './tasks.ts';
 import { nodeLogTime } from './time-zone.ts';
-import { haltGuest, kindLabel, type World } from './world.ts';
+import { kindLabel, type World } from './world.ts';
 
 /** This file imitates the tasks vzmigrate and qmigrate. The guest's lock is `migrate` while its disks are copied. */
 
@@ -141,6 +141,7 @@ function moveVolume(
     world.volumes.some((candidate) => candidate.volid === name && candidate.node === target);
   let name = volid;
   for (let number = 0; isTaken(name); number++) name = volid.replace(/-(disk-\d+|cloudinit)/, `-disk-${number}`);
+  world.data.flush(guest);
   Object.assign(volume, { node: target, volid: name });
   for (const { config } of [guest, ...guest.snapshots])
     for (const key of Object.keys(config))
@@ -176,7 +177,7 @@ export async function migrateGuest(
     if (guest.kind === 'lxc' && wasRunning) {
       log(`shutdown ${guestLabel}`);
       await run.pass(0.2, 'stopping');
-      haltGuest(guest);
+      world.halt(guest);
       applyPendingSettings(guest);
     }
     log(`starting migration of ${guestLabel} to node '${target}' (${world.node(target).ip})`);

@@ -89,8 +89,10 @@ export function sendVolumes(world: World, job: SimulatedReplicationJob, run: Rep
     else log(`full sync '${volid}' (${snapshot})`);
     const bytes = copy ? source.used - copy.used : source.used;
     assertStreamFits(world, job, { volid, snapshot, base, bytes, log });
-    if (copy) Object.assign(copy, { used: source.used, size: source.size, sent: started });
-    else world.volumes.push({ ...source, node: job.target, sent: started });
+    const replica = copy ?? { ...source, node: job.target };
+    Object.assign(replica, { used: source.used, size: source.size, sent: started });
+    if (!copy) world.volumes.push(replica);
+    world.data.send(source, replica);
     log(`successfully imported '${volid}'`);
   }
 }

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { QdeviceConnection } from '../../../src/core/cluster/qdevice.ts';
 import type { PveNotification } from '../notifications/index.ts';
+import { GuestData } from './guest-data.ts';
 import { GuestReports } from './guest-reports.ts';
 import { Harms } from './harms.ts';
 import { countQuorumVotes, nodesVisibleFrom, type SimulatedQdevice, type Votes } from './quorum.ts';
@@ -34,6 +35,7 @@ export class World {
   /** For the same storages, this gives the owner of a group such as `ct/101`, if that is not the storage's user. */
   readonly otherGroupOwners = new Map<string, (group: string) => string | undefined>();
   readonly reports: GuestReports;
+  readonly data: GuestData;
   readonly harms = new Harms();
   readonly workers: DaemonWorkers = new DaemonWorkers(this);
   readonly receives: UnfinishedReceives = new UnfinishedReceives(this);
@@ -86,6 +88,7 @@ export class World {
     this.nextIdFrom = parts.nextIdFrom;
     this.zone = parts.zone;
     this.qdevice = parts.qdevice;
+    this.data = new GuestData(this);
   }
 
   guest(vmid: number): SimulatedGuest | undefined {
@@ -147,7 +150,7 @@ export class World {
     if (!node.powered) return;
     this.#recordLastSeen(node);
     node.powered = false;
-    for (const guest of this.state.guests.values()) if (guest.node === name) haltGuest(guest);
+    for (const guest of this.state.guests.values()) if (guest.node === name) this.halt(guest);
     node.strays.clear();
     for (const lost of this.onPowerLoss) lost(node);
     this.recount();
@@ -191,11 +194,17 @@ export class World {
     return resource !== undefined && resource.state !== 'ignored' && ha.manager.disarm?.mode !== 'ignore';
   }
 
+  /** The guest stops, and its disks keep what it has written. */
+  halt(guest: SimulatedGuest): void {
+    this.data.flush(guest);
+    haltGuest(guest);
+  }
+
   /** Moves only the guest's configuration. If it runs on the old node, it keeps running there unseen. */
   reassign(guest: SimulatedGuest, to: string): void {
     const from = this.node(guest.node);
     if (guest.running && from.powered) from.strays.add(guest.vmid);
-    haltGuest(guest);
+    this.halt(guest);
     for (const listener of this.onReassign) listener(guest, to);
     guest.node = to;
   }

@@ -188,6 +188,7 @@ export class SimulatedDisks {
   copy(source: SimulatedDisk, node: string, below: string): SimulatedDisk {
     const disk = new SimulatedDisk({ ...source.volume, node }, this);
     disk.receive(source);
+    this.#world.data.send(source.volume, disk.volume);
     this.#copies.push({ node, dataset: `${below}/${disk.name}`, disk });
     return disk;
   }
