@@ -1,5 +1,5 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
-import { describeOldDisks } from '../../src/core/old-disks/describe.ts';
+import { describeOldDisks, oldDiskClaims } from '../../src/core/old-disks/describe.ts';
 import { mayOfferDeletion } from '../../src/core/old-disks/judge.ts';
 import { judgeKeptDisksOf } from '../../src/core/old-disks/read.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
@@ -31,7 +31,7 @@ export const deletesKeptDisksCheck = defineCheck({
         const code = mayOfferDeletion(disks) ? 'deletes-lost-changes' : 'no-known-copy';
         if (change.kind === 'replace' && type === 'qemu')
           notes.push(`This does not touch ${what} It stays in the config as unused.`);
-        else risks.push({ code, vmid, says: `This deletes ${what}` });
+        else risks.push({ code, vmid, says: `This deletes ${what}`, claims: oldDiskClaims(disks, 'deleted') });
       }
     }
     return { risks, notes };

@@ -1,4 +1,5 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import { lacking } from '../../src/core/chat/sole-copies.ts';
 import { throwRefusal } from '../../src/core/failure.ts';
 import { isReattachedBy } from '../../src/core/operations/disk/reattach.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
@@ -69,8 +70,11 @@ function missingDataDangers(
 ): readonly PlanDanger[] {
   const kept = archived.disks.map(({ key }) => key).filter((key) => isReattachedBy(plan, vmid, key));
   const lines = emptyDisksLines(type, lackingDisks(archived, kept));
+  const claims = archived.disks
+    .filter(({ key, held }) => !held && !kept.includes(key))
+    .map(({ key }) => lacking({ vmid, disk: key, isWhole: true }));
   return [
-    ...lines.map((says) => ({ code: 'not-in-backup' as const, says, vmid })),
+    ...lines.map((says) => ({ code: 'not-in-backup' as const, says, vmid, claims })),
     ...nodePathsNotRestoredLines(type, nodePathsNotRestored(type, archived)).map((says) => ({
       code: 'bind-mounts' as const,
       says,

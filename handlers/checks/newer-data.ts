@@ -1,5 +1,6 @@
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import { deleted } from '../../src/core/chat/sole-copies.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haServiceFor } from '../../src/core/ha/ha.ts';
@@ -83,10 +84,12 @@ async function lossDangers(
   context: CheckContext,
 ): Promise<readonly PlanDanger[]> {
   if (newer.length === 0) return [];
+  const claims = [deleted({ vmid: guest.vmid })];
   const dangersFor = (endangered: readonly NewerData[], code: PlanDangerCode, fate: string) =>
     endangered.map((data) => ({
       code,
       vmid: guest.vmid,
+      claims,
       says: `${describeNewerData(data, guest, context)}. ${fate}: copy what you need from ${data.node} first.`,
     }));
   if (change.kind === 'replication') {

@@ -1,5 +1,6 @@
 import type { ChangeOf, PlanChange } from '../../../src/core/changes/change.ts';
 import { changesOfStep } from '../../../src/core/changes/step-changes.ts';
+import { deleted } from '../../../src/core/chat/sole-copies.ts';
 import type { GuestDetail } from '../../../src/core/cluster/guests.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
@@ -16,18 +17,19 @@ export async function describeLastUse(
   context: PlanContext,
 ): Promise<Pick<Plan, 'observations' | 'risks'>> {
   const last = await findLastChange(guest, volid, context);
+  const claims = [deleted({ vmid: guest.vmid, disk: volid, isWhole: true })];
   if (last) {
     const { at, change, run } = last;
     const when = `${formatDayNear(at, context.clock.now(), context.zone)} (run ${run})`;
     if (change.kind === 'attach-disk' && change.replaces === volid) {
       const says = `This disk was in use until ${when}, when another took its place as ${change.disk}. Apart from backups, it has the only copy of what was written until then.`;
-      return { observations: [], risks: [{ code: 'newer-disk', says }] };
+      return { observations: [], risks: [{ code: 'newer-disk', says, claims }] };
     }
     if (change.kind === 'move-disk' && usesCopy(guest, change))
       return { observations: [{ label: `Copied to ${change.storage}`, value: when }], risks: [] };
   }
   const says = 'The bot knows of no copy of this disk. Its data may be nowhere else.';
-  return { observations: [], risks: [{ code: 'no-known-copy', says }] };
+  return { observations: [], risks: [{ code: 'no-known-copy', says, claims }] };
 }
 
 const usesCopy = ({ volumes }: GuestDetail, move: ChangeOf<'move-disk'>): boolean =>

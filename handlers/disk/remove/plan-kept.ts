@@ -2,7 +2,7 @@ import type { CardText } from '../../../src/core/chat/card.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { throwRefusal } from '../../../src/core/failure.ts';
-import { describeOldDisks } from '../../../src/core/old-disks/describe.ts';
+import { describeOldDisks, oldDiskClaims } from '../../../src/core/old-disks/describe.ts';
 import { hasNothingOfItsOwn, mayOfferDeletion } from '../../../src/core/old-disks/judge.ts';
 import { findKeptConfig, mayFreeKeptDisks, readKeptConfigsOn } from '../../../src/core/old-disks/read.ts';
 import { freeKeptDiskLines } from '../../../src/core/old-disks/root-lines.ts';
@@ -57,7 +57,7 @@ function lossDangers(one: ChosenKeptDisks, context: PlanContext): readonly PlanD
   const loss = disks.every(hasNothingOfItsOwn) ? 'This ends the way' : 'That is lost, and so is the way';
   const says = `${describeOldDisks(disks, context)} ${loss} back to its old disks.`;
   const code = mayOfferDeletion(disks) ? 'deletes-lost-changes' : 'no-known-copy';
-  return [{ code, vmid: one.kept.aside.vmid, says }];
+  return [{ code, vmid: one.kept.aside.vmid, says, claims: oldDiskClaims(disks, 'deleted') }];
 }
 
 /** HA moves a config without its disks. The node cannot tell those from old ones of the same name. */
@@ -100,8 +100,11 @@ async function planOnNode(one: ChosenKeptDisks, all: readonly ChosenKeptDisks[],
 function refuseWithRootLines(cause: CardText, all: readonly ChosenKeptDisks[], context: PlanContext): never {
   const node = all[0]?.kept.aside.node ?? '';
   const lines = all.flatMap(({ kept, disks }) => freeKeptDiskLines(kept, disks, context.zone));
+  const contents = all.map(({ disks }) => [
+    { says: describeOldDisks(disks, context), claims: oldDiskClaims(disks, 'kept') },
+  ]);
   return throwRefusal('unavailable', {
-    why: joinLines([cause, ...all.map(({ disks }) => describeOldDisks(disks, context))]),
+    why: joinLines([cause, ...contents]),
     next: joinLines([`if nobody needs that, type as root on ${node}:`, ...lines.map((line) => asCode(line))]),
     needs: [node],
   });

@@ -1,4 +1,5 @@
 import { toMs } from '../../../src/core/basics/time-units.ts';
+import { keptOn } from '../../../src/core/chat/sole-copies.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { throwRefusal } from '../../../src/core/failure.ts';
@@ -54,13 +55,14 @@ export function newerKeptDangers(
   if (!newer) return [];
   const until = formatDayNear(toMs(newer.until), clock.now(), zone);
   const says = `${newer.node} keeps disks of it from an earlier outage, with its data until ${until}. They are newer than this backup.`;
+  const claims = [keptOn(newer.node, { vmid: guest.vmid, since: backupAt, until: newer.until })];
   const options = { vmid: String(guest.vmid), target: newer.node, ...(needsSighting && { seen: '' }) };
   const offer = {
     label: `Kept disks of ${guest.vmid}${needsSighting ? '…' : ''}`,
     command: `${GUEST_NOUN[guest.type]} recover`,
     options,
   };
-  return [{ code: 'newer-copy', says, offers: [offer] }];
+  return [{ code: 'newer-copy', says, claims, offers: [offer] }];
 }
 
 /** The guest's node is off. Its config there is set aside, and the kept one takes its place. */
@@ -101,7 +103,13 @@ export async function planFromKeptDisks(
       { label: `Why ${from} is off`, value: proven.proof, stands: 'in-summary' },
       { label: `Disks on ${to}`, value: `kept from an earlier outage, with its data until ${time}` },
     ],
-    risks: [{ code: 'older-copy', says: `What it has written since ${time} is missing. Only ${from} has it.` }],
+    risks: [
+      {
+        code: 'older-copy',
+        says: `What it has written since ${time} is missing. Only ${from} has it.`,
+        claims: [keptOn(from, { vmid, since: aside.until })],
+      },
+    ],
     steps: [
       ...pauses,
       ...swapSteps(present, { ...aside, digest: file.digest }, aside, whileOff),

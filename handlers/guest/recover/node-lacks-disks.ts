@@ -145,7 +145,10 @@ export async function planForNodeWithoutDisks(
         ...lostSnapshotFacts(chosen),
         ...(await foreignDiskFacts(guest, to, context)),
       ],
-      risks: [...lostChangesDangers({ ...chosen, taken: copy }, from, context), ...newerDataDangers(mayBeNewer)],
+      risks: [
+        ...lostChangesDangers({ ...chosen, taken: copy }, { vmid, node: from }, context),
+        ...newerDataDangers(mayBeNewer),
+      ],
       steps: thenCheckOldCopies(steps, mayBeNewer, [vmid]),
       locks: [...new Set([guestLock(reader.name, vmid), ...held.locks])],
     };

@@ -1,5 +1,6 @@
 import type { ArchivedGuest } from '../../../src/core/backups/backups.ts';
 import { toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
+import { keptOn } from '../../../src/core/chat/sole-copies.ts';
 import type { Guest, GuestSetup } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { unlessFailed } from '../../../src/core/failure.ts';
@@ -73,7 +74,7 @@ export async function withDisksAtHome(
     steps,
     observations: [...(plan.observations ?? []), ...ages],
     notes: [...(plan.notes ?? []), ...(bootsAgain ? ['It starts at boot again, as it did before it left.'] : [])],
-    risks: [...(plan.risks ?? []), ...detached.map((disk) => detachedDanger(disk, node, age))],
+    risks: [...(plan.risks ?? []), ...detached.map((disk) => detachedDanger(disk, vm, age))],
   };
 }
 
@@ -169,10 +170,10 @@ function describeAge(until: number | undefined, { clock, zone }: PlanContext): s
   return `as the VM left it here at ${formatDayNear(toMs(until), clock.now(), zone)}, ${age} ago`;
 }
 
-function detachedDanger({ volid, outOfReachOn }: DetachedDisk, node: string, age: string): PlanDanger {
+function detachedDanger({ volid, outOfReachOn }: DetachedDisk, { node, vmid }: Guest, age: string): PlanDanger {
   let way = 'The result has the button that attaches it.';
   if (outOfReachOn === node) way = `Its storage does not answer on ${node}. To get it back, ask again once it does.`;
   else if (outOfReachOn) way = `It lies on ${outOfReachOn}. To get it back, ask again with node:${outOfReachOn}.`;
   const says = `The VM stays off, since it lacks ${volid}, which no backup holds. That data is ${age}. ${way}`;
-  return { code: 'not-in-backup', says };
+  return { code: 'not-in-backup', says, claims: [keptOn(outOfReachOn ?? node, { vmid, disk: volid, isWhole: true })] };
 }

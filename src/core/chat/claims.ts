@@ -3,7 +3,15 @@
  * compare each with what the simulated cluster holds and later does. `stated` in core/text prints their words. Times are
  * epoch seconds.
  */
-export type Claim = CopyClaim | RejoinClaim | HaClaim | LossClaim | DowntimeClaim | EventClaim | BackupClaim;
+export type Claim =
+  | CopyClaim
+  | RejoinClaim
+  | HaClaim
+  | LossClaim
+  | DowntimeClaim
+  | EventClaim
+  | BackupClaim
+  | SoleCopyClaim;
 
 /** The state of a guest's old disks on the node that it lost, which may hold changes that no replica got. */
 export interface CopyClaim {
@@ -70,4 +78,29 @@ export interface BackupClaim {
   readonly at: number;
   /** Without a storage, the claim is about any that has such a backup. */
   readonly storage?: string;
+}
+
+/** A part of what a guest has written. */
+export interface WrittenData {
+  readonly vmid: number;
+  /** The key or the volid of one disk. Without it, all disks are meant. */
+  readonly disk?: string;
+  /** All on that disk is meant, however old. Otherwise only its last changes are. */
+  readonly isWhole?: true;
+  /** The last changes were written in this period. The bot does not always know its ends. */
+  readonly since?: number | undefined;
+  readonly until?: number | undefined;
+}
+
+/** What becomes of data that exists only once, and that the guest does not have, or will not have after a run. */
+export interface SoleCopyClaim extends WrittenData {
+  readonly kind: 'sole-copy';
+  /**
+   * - `kept`: it stays on a disk, which is on `node` if that is given.
+   * - `backed-up`: a backup holds it.
+   * - `deleted`: the run deletes it.
+   * - `lacking`: nothing is said of that.
+   */
+  readonly fate: 'kept' | 'backed-up' | 'deleted' | 'lacking';
+  readonly node?: string;
 }

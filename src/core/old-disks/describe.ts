@@ -1,10 +1,11 @@
 import { toMs } from '../basics/time-units.ts';
 import type { CardText } from '../chat/card.ts';
+import type { SoleCopyClaim } from '../chat/claims.ts';
 import type { Clock } from '../clock.ts';
 import { cardText, cardTextAsString } from '../text/card-text.ts';
 import { formatDayNear } from '../text/format.ts';
 import { joinText } from '../text/parts.ts';
-import type { OldDisk } from './judge.ts';
+import { hasNothingOfItsOwn, type OldDisk } from './judge.ts';
 
 /** Words a time in epoch seconds. */
 type SayTime = (at: number) => CardText;
@@ -26,6 +27,16 @@ export function describeOldDisks(
   return cardTextAsString(oldDisksText(disks, (at) => formatDayNear(toMs(at), clock.now(), zone)));
 }
 
+/** The data of which those sentences say that it is nowhere else. */
+export function oldDiskClaims(disks: readonly OldDisk[], fate: 'kept' | 'deleted'): readonly SoleCopyClaim[] {
+  return disks
+    .filter((disk) => !hasNothingOfItsOwn(disk))
+    .map(({ holds, until, vmid, volid }) => {
+      const extent = 'since' in holds ? { since: holds.since, until } : { isWhole: true as const };
+      return { kind: 'sole-copy', fate, vmid, disk: volid, ...extent };
+    });
+}
+
 const SINCE_RESTORE = {
   'last-hours': '',
   newest: ' The guest has not run since its restore, so that is its newest data.',
@@ -36,7 +47,7 @@ function describeAlike(disks: readonly OldDisk[], sayTime: SayTime): CardText {
   const [first] = disks;
   if (!first) return '';
   const { holds, type, until, vmid } = first;
-  const names = disks.map(({ volid }) => volid).join(', ');
+  const names = { says: disks.map(({ volid }) => volid).join(', '), claims: oldDiskClaims(disks, 'kept') };
   const [is, has, it] = disks.length > 1 ? ['are', 'have', 'them'] : ['is', 'has', 'it'];
   const toEnd = until === undefined ? '' : cardText` until ${sayTime(until)}`;
   // A container's backup does not record what exclude-path or a .pxarexclude kept out of it.
@@ -51,13 +62,13 @@ function describeAlike(disks: readonly OldDisk[], sayTime: SayTime): CardText {
       return cardText`Only ${names} ${has} what it wrote from ${from}${toEnd}${excluded('and')}.${SINCE_RESTORE[holds.kind]}`;
     }
     case 'saved':
-      return `The backup that followed its shutdown holds ${names}${excluded('except')}.`;
+      return cardText`The backup that followed its shutdown holds ${names}${excluded('except')}.`;
     case 'never-used':
-      return `The guest never ran on ${names}, which ${has} nothing that it wrote.`;
+      return cardText`The guest never ran on ${names}, which ${has} nothing that it wrote.`;
     case 'maybe-newer':
       return cardText`${names} may be newer than the backup of ${vmid} from ${sayTime(holds.since)}.`;
     case 'leftover':
-      return `${names} stayed when ${vmid} was destroyed.`;
+      return cardText`${names} stayed when ${vmid} was destroyed.`;
     case 'unknown':
       return cardText`${names} may be the only copy of its data${toEnd}: whether a backup holds ${it} is unknown.`;
   }

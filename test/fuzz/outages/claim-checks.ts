@@ -238,6 +238,8 @@ const CHECKS: { readonly [K in Claim['kind']]: Check<K> } = {
   event: checkEvent,
   // The clusters of this story have no storage for backups.
   'usable-backup': () => ({ but: 'no backup was ever made' }),
+  // The stories in data/ compare these with the marks on the disks.
+  'sole-copy': () => 'untested',
 };
 
 export const checkClaim = (statement: Statement, reading: Reading): Verdict =>
