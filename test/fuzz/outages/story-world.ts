@@ -15,6 +15,7 @@ import { type Clock, systemClock } from '../../../src/core/clock.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import type { StoredStep } from '../../../src/core/store/store.ts';
 import { KeyedQueue } from '../../../src/core/waiting/keyed-queue.ts';
+import { nodePrograms } from '../../integration/month/nodes.ts';
 import { PEOPLE, sshOf } from '../../support/fakes/bot-world.ts';
 import { connectorFor } from '../../support/fakes/direct-reads.ts';
 import { UNLIMITED } from '../../support/fakes/no-rate-limits.ts';
@@ -32,6 +33,10 @@ interface BotSetup {
   readonly pbs?: object;
   /** Somebody is on call: alerts mention the channel, and critical ones go to this address. */
   readonly pagerUrl?: string;
+  /** The bot's other clusters, by name. */
+  readonly others?: Readonly<Record<string, Simulator>>;
+  /** The programs on the nodes are asked without SSH between, which is much cheaper. */
+  readonly skipsSsh?: boolean;
 }
 
 export const timeOfDay = (at: number): string => new Date(toMs(at)).toISOString().slice(11, 19);
@@ -39,6 +44,8 @@ export const timeOfDay = (at: number): string => new Date(toMs(at)).toISOString(
 /** The simulated cluster and the whole bot, over HTTPS and SSH. They share one clock, which only the story moves. */
 export abstract class StoryWorld {
   readonly simulator: Simulator;
+  /** All clusters by name. `simulator` is `off`. */
+  readonly clusters: ReadonlyMap<string, Simulator>;
   readonly channel: Channel;
   /** Everything that happened and was posted, for whoever has to explain a failure. */
   readonly transcript: string[] = [];
@@ -49,6 +56,7 @@ export abstract class StoryWorld {
   protected readonly clock: ManualClock;
   /** A story may replace it before the bot starts. */
   config: Config;
+  readonly #skipsSsh: boolean;
   readonly #pendingCalls = new PendingCalls();
   readonly #folder = mkdtempSync(join(tmpdir(), 'bascule-outage-'));
   readonly #triggers = new Set<{ readonly dueAt: number; run(): unknown }>();
@@ -59,9 +67,11 @@ export abstract class StoryWorld {
 
   protected constructor(simulator: Simulator, clock: ManualClock, setup: BotSetup) {
     this.simulator = simulator;
+    this.clusters = new Map(Object.entries({ off: simulator, ...setup.others }));
+    this.#skipsSsh = setup.skipsSsh ?? false;
     this.clock = clock;
     this.channel = new Channel(this.now, this.tell, () => this.#running?.store);
-    this.config = configOf(simulator, this.#folder, setup);
+    this.config = configOf(this.clusters, this.#folder, setup);
     if (setup.hasWebhooks)
       simulator.world.onNotice.push((notice) => this.#deliverWebhook(notificationBody('off', notice, this.now())));
   }
@@ -100,8 +110,12 @@ export abstract class StoryWorld {
         await this.#crash?.promise;
         return writeStep(step, audit);
       });
-    const { shell } = config.clusters['off']!;
-    const ssh = shell && this.#pendingCalls.watchSsh(openClusterSsh(shell, systemClock, log));
+    const ssh = [...this.clusters].flatMap(([name, simulator]) => {
+      const { shell } = config.clusters[name]!;
+      if (!shell) return [];
+      const transport = this.#skipsSsh ? nodePrograms(simulator) : openClusterSsh(shell, systemClock, log);
+      return connectNodes(name, this.#pendingCalls.watchSsh(transport), clock);
+    });
     const bot = assembleBot({
       config,
       chats: [this.channel],
@@ -110,9 +124,9 @@ export abstract class StoryWorld {
         config,
         clock,
         log,
-        connectorFor([this.simulator], (read) => this.#pendingCalls.watch(read)),
+        connectorFor([...this.clusters.values()], (read) => this.#pendingCalls.watch(read)),
       ),
-      ssh: ssh ? [connectNodes('off', ssh, clock)] : [],
+      ssh,
       pbs: connectBackupServers(config, clock),
       schedules: [unfinishedReceives],
       clock,
@@ -193,7 +207,7 @@ export abstract class StoryWorld {
 
   async close(): Promise<void> {
     await this.#stopBot();
-    await this.simulator.close();
+    for (const simulator of this.clusters.values()) await simulator.close();
     this.#pendingCalls.close();
     rmSync(this.#folder, { recursive: true, force: true });
   }
@@ -206,7 +220,7 @@ export abstract class StoryWorld {
   }
 
   protected async poll(): Promise<void> {
-    await this.#running?.bot.poller.poll('off');
+    for (const name of this.clusters.keys()) await this.#running?.bot.poller.poll(name);
     await this.#pendingCalls.ceased();
     if (this.#errors.length > 0) throw this.#errors[0];
   }
@@ -230,24 +244,23 @@ export abstract class StoryWorld {
   }
 }
 
-function configOf(simulator: Simulator, folder: string, { onlyWatches, pbs, pagerUrl }: BotSetup): Config {
+function configOf(clusters: StoryWorld['clusters'], folder: string, { onlyWatches, pbs, pagerUrl }: BotSetup): Config {
   const { alice, oscar, nina } = PEOPLE;
+  const settingsOf = (simulator: Simulator) => ({
+    urls: simulator.urls,
+    token: simulator.token(onlyWatches ? 'bascule@pve!watch' : 'bascule@pve!operate'),
+    fingerprints: [simulator.fingerprint],
+    zone: 'UTC',
+    alerts: [{ slack: PLACE.channel, mentions: pagerUrl ? ['here'] : [] }],
+    shell: onlyWatches ? undefined : sshOf(simulator),
+  });
   return configSchema.parse({
-    clusters: {
-      off: {
-        urls: simulator.urls,
-        token: simulator.token(onlyWatches ? 'bascule@pve!watch' : 'bascule@pve!operate'),
-        fingerprints: [simulator.fingerprint],
-        zone: 'UTC',
-        alerts: [{ slack: PLACE.channel, mentions: pagerUrl ? ['here'] : [] }],
-        shell: onlyWatches ? undefined : sshOf(simulator),
-      },
-    },
+    clusters: Object.fromEntries([...clusters].map(([name, simulator]) => [name, settingsOf(simulator)])),
     pbs,
     pagers: pagerUrl ? { phone: { url: pagerUrl } } : {},
     people: { alice, oscar, nina },
     // No story may reach the real GitHub.
-    github: { apiUrl: `${simulator.urls[0]}/api/v3` },
+    github: { apiUrl: `${clusters.get('off')!.urls[0]}/api/v3` },
     store: { file: join(folder, 'store', 'bascule.sqlite') },
     keys: join(folder, 'keys'),
     limits: UNLIMITED,

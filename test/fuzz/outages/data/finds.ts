@@ -1,0 +1,60 @@
+import type { Breach } from './judge.ts';
+import type { Story } from './stories.ts';
+
+/** The shortest story of each fault that the generated ones have found. A failure prints one in this form. */
+
+export interface Find extends Story {
+  /** What went wrong. */
+  readonly fault: string;
+  /** It is not mended yet, so the story is expected to fail in this way. Any other story may then do so too. */
+  readonly stillFails?: readonly `${string} ${Breach}`[];
+}
+
+export const FINDS: readonly Find[] = [
+  {
+    fault: 'the newest disks of a guest whose restore never started were offered for deletion',
+    site: { is: 'a cluster', guests: [{ isVm: true, isTiedToNode: true }] },
+    steps: [
+      ['a node is lost', 'pve1'],
+      ['she acts', 'button vm recover 101 in off'],
+      ['a node boots', 'pve1'],
+      ['she acts', 'paste on pve1'],
+    ],
+    stillFails: [
+      'root offers to delete the newest data of a guest that has not run since its restore',
+      'disk remove offers to delete the newest data of a guest that has not run since its restore',
+    ],
+  },
+  {
+    fault: 'a VM came home without its data disk',
+    site: { is: 'a host and its spare', guests: [{ isVm: true, dataDisk: 'left out' }] },
+    steps: [
+      ['she moves a guest', '101 in off'],
+      ['she acts', 'button restore 101 in spare'],
+      ['she moves a guest', '101 in spare'],
+      ['she acts', 'button restore 101 in off'],
+    ],
+    stillFails: ['restore leaves a guest without a disk'],
+  },
+  {
+    fault: 'a disabled storage led to the data of last night',
+    site: { is: 'a cluster', guests: [{ isVm: true }] },
+    steps: [
+      ['a storage is disabled', 'tank in off'],
+      ['she starts a guest', '101 in off'],
+      ['she acts', 'type vm recover 101'],
+    ],
+    stillFails: ['recover leaves a guest without data that survives'],
+  },
+  {
+    fault: 'production was set aside as stale, without a word about its data',
+    site: { is: 'a host and its spare', guests: [{ cover: 'standby copy' }] },
+    steps: [
+      ['a node is lost', 'pve1'],
+      ['a standby copy starts', '101 in off'],
+      ['a node boots', 'pve1'],
+      ['she acts', 'button shutdown 101 in off'],
+    ],
+    stillFails: ['shutdown leaves a guest without data that survives'],
+  },
+];
