@@ -47,14 +47,12 @@ export function readDataState(world: DataWorld): DataState {
   for (const simulator of simulators) simulator.world.data.flushAll();
   const copies = world.guests.map(({ cluster, guest, simulator }): GuestCopy => {
     const { data } = simulator.world;
-    const disks = data
-      .disksOf(guest)
-      .map(({ key, volume }) => ({
-        key,
-        volume,
-        marks: data.marksOn(volume),
-        isAsRestored: data.isAsRestored(volume),
-      }));
+    const disks = data.disksOf(guest).map(({ key, volume }) => ({
+      key,
+      volume,
+      marks: data.marksOn(volume),
+      isAsRestored: data.isAsRestored(volume),
+    }));
     return { vmid: guest.vmid, cluster, isRunning: guest.running, disks };
   });
   return {

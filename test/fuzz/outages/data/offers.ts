@@ -121,7 +121,7 @@ function commandsOn(card: Card): Offer[] {
     });
 }
 
-/** A block is for the node that the words before it name last. */
+/** A block is for the node that its comment names, or else the words before it. */
 function blocksOn(card: Card, world: DataWorld): Offer[] {
   const claims = claimsOn(card).flatMap(({ claim }) => (claim.kind === 'sole-copy' ? claim : []));
   const parts = [
@@ -136,7 +136,7 @@ function blocksOn(card: Card, world: DataWorld): Offer[] {
       words += cardTextAsString([part]);
       continue;
     }
-    const named = [...words.matchAll(/[Rr]oot on (\w+)/g)].at(-1)?.[1];
+    const named = [...`${words}${block}`.matchAll(/[Rr]oot on (\w+)/g)].at(-1)?.[1];
     const node = world.nodes.find(({ name, powered }) => name === named && powered)?.name;
     const deletes = /pvesm free|--delete|destroy/.test(block);
     if (node) offers.push({ name: `paste on ${node}`, weight: WEIGHTS.block, deletes, node, block, claims });

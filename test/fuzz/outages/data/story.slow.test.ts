@@ -1,0 +1,62 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { SEED, storyCount } from '../../../support/setup/extent.ts';
+import { FINDS } from './finds.ts';
+import { describeViolation, type Violation } from './judge.ts';
+import { type Played, play } from './play.ts';
+import { shrink } from './shrink.ts';
+import { stories } from './stories.ts';
+
+// Nodes fail and return, disks change, starts and backups fail, and a tired person follows the cards. The simulator knows
+// which data exists where, and `judge.ts` compares that with what plans and cards have declared.
+//
+// Every landing plays the finds and the sample, which together must take less than two minutes. So this file does not
+// belong into .ci/dear-files.txt.
+
+const SAMPLE = [1001, 1002, 1003, 1004, 1005, 1006, 1007, 1008];
+
+const askedFor = process.env['BASCULE_OUTAGES'];
+const fresh = Array.from({ length: Number(askedFor ?? storyCount(300)) }, (_, index) => SEED + index);
+
+const kindOf = ({ by, breach }: Violation): string => `${by} ${breach}`;
+const KNOWN: readonly string[] = FINDS.flatMap(({ stillFails = [] }) => stillFails);
+const isNew = (violation: Violation): boolean => !KNOWN.includes(kindOf(violation));
+
+/** The site and the steps can be pasted into `finds.ts`. */
+function describe({ story, violations, transcript }: Played): string {
+  const steps = story.steps.map((step) => `  ${JSON.stringify(step)},`);
+  const found = violations.map(describeViolation);
+  return [transcript, '', ...found, `site: ${JSON.stringify(story.site)},`, 'steps: [', ...steps, '],'].join('\n');
+}
+
+async function playSeed(seed: number): Promise<Played> {
+  const [story] = fc.sample(stories, { seed, numRuns: 1, unbiased: true });
+  const played = await play(story!, isNew);
+  if (process.env['BASCULE_STORY']) console.log(describe(played));
+  const violation = played.violations.find(isNew);
+  if (!violation) return played;
+  const shortest = await shrink(played, (other) => kindOf(other) === kindOf(violation));
+  const repeat = `BASCULE_SEED=${seed} BASCULE_OUTAGES=1`;
+  return expect.fail(`${describe(shortest)}\nThis is the shortest story of the seed. To repeat it: ${repeat}`);
+}
+
+if (askedFor === undefined) {
+  for (const { fault, stillFails, ...story } of FINDS)
+    test(`${stillFails ? 'it is still so' : 'it no longer happens'} that ${fault}`, async () => {
+      const played = await play(story, () => false);
+      expect(played.story.steps[0]).toEqual(story.steps[0]);
+      expect(played.violations.map(kindOf)[0], describe(played)).toBe(stillFails?.[0]);
+    });
+
+  test('no story of the sample loses data or leaves it behind unsaid, although they recover, return and delete', async () => {
+    const acts: Played['acts'][number][] = [];
+    for (const seed of SAMPLE) acts.push(...(await playSeed(seed)).acts);
+    const green = acts.filter(({ isGreen }) => isGreen).map(({ by }) => by);
+    const deleting = acts.filter(({ hasDeleted }) => hasDeleted).map(({ by }) => by);
+    expect(green).toEqual(expect.arrayContaining(['recover', 'node return', 'shutdown', 'restore']));
+    expect(deleting).toEqual(expect.arrayContaining(['disk remove', 'root']));
+  });
+}
+
+for (const seed of fresh)
+  test(`no card loses data or leaves it behind unsaid, with seed ${seed}`, async () => void (await playSeed(seed)));
