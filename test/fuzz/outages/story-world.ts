@@ -34,7 +34,7 @@ interface BotSetup {
   /** Somebody is on call: alerts mention the channel, and critical ones go to this address. */
   readonly pagerUrl?: string;
   /** The bot's other clusters, by name. */
-  readonly others?: Readonly<Record<string, Simulator>>;
+  readonly otherClusters?: Readonly<Record<string, Simulator>>;
   /** The programs on the nodes are asked without SSH between, which is much cheaper. */
   readonly skipsSsh?: boolean;
 }
@@ -67,7 +67,7 @@ export abstract class StoryWorld {
 
   protected constructor(simulator: Simulator, clock: ManualClock, setup: BotSetup) {
     this.simulator = simulator;
-    this.clusters = new Map(Object.entries({ off: simulator, ...setup.others }));
+    this.clusters = new Map(Object.entries({ off: simulator, ...setup.otherClusters }));
     this.#skipsSsh = setup.skipsSsh ?? false;
     this.clock = clock;
     this.channel = new Channel(this.now, this.tell, () => this.#running?.store);

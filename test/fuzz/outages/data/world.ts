@@ -52,7 +52,7 @@ export class DataWorld extends StoryWorld {
     spare?: Simulator,
     server?: SimulatedBackupServer,
   ) {
-    super(off, clock, { hasWebhooks: false, skipsSsh: true, others: spare && { spare } });
+    super(off, clock, { hasWebhooks: false, skipsSsh: true, otherClusters: spare && { spare } });
     this.site = site;
     this.#backupServer = server;
   }

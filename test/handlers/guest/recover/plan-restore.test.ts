@@ -27,6 +27,7 @@ test('the plan records the old disks, reserves the number, and says what is lost
   expect(plan.risks).toContainEqual({
     code: 'older-copy',
     says: expect.stringMatching(/firewall rules. Only ovh2 has it/),
+    claims: [{ kind: 'sole-copy', fate: 'kept', node: 'ovh2', vmid: 117, since: plan.intent.at }],
   });
 });
 
