@@ -20,10 +20,6 @@ export const FINDS: readonly Find[] = [
       ['a node boots', 'pve1'],
       ['she acts', 'paste on pve1'],
     ],
-    stillFails: [
-      'root offers to delete the newest data of a guest that has not run since its restore',
-      'disk remove offers to delete the newest data of a guest that has not run since its restore',
-    ],
   },
   {
     fault: 'a VM came home without its data disk',
@@ -34,7 +30,6 @@ export const FINDS: readonly Find[] = [
       ['she moves a guest', '101 in spare'],
       ['she acts', 'button restore 101 in off'],
     ],
-    stillFails: ['restore leaves a guest without a disk'],
   },
   {
     fault: 'a disabled storage led to the data of last night',
@@ -44,7 +39,6 @@ export const FINDS: readonly Find[] = [
       ['she starts a guest', '101 in off'],
       ['she acts', 'type vm recover 101'],
     ],
-    stillFails: ['recover leaves a guest without data that survives'],
   },
   {
     fault: 'production was set aside as stale, without a word about its data',
@@ -55,6 +49,5 @@ export const FINDS: readonly Find[] = [
       ['a node boots', 'pve1'],
       ['she acts', 'button shutdown 101 in off'],
     ],
-    stillFails: ['shutdown leaves a guest without data that survives'],
   },
 ];

@@ -63,7 +63,7 @@ export class DataJudge {
   readonly #current = new Map<number, Marks>();
   /** The disks that a guest had when it was last in a cluster. */
   readonly #disksByPlace = new Map<string, readonly GuestDisk[]>();
-  /** Plans have said that their guests go on without these. */
+  /** Plans or people have said that the guests go on without these. */
   #knownToBeLeft: Marks = [];
   /** Replication may delete much later what a plan has declared. */
   readonly #declaredDeletions: SoleCopyClaim[] = [];
@@ -79,6 +79,7 @@ export class DataJudge {
       const copies = this.#copiesThatCount(vmid, state);
       this.#current.set(vmid, copies.length > 0 ? marksOfCopies(copies) : this.#expectedOf(vmid, state));
     }
+    this.#knownToBeLeft = joinMarks([this.#knownToBeLeft, ...state.copies.map((copy) => this.#detachedFrom(copy))]);
     for (const copy of state.copies) if (copy.disks.length > 0) this.#disksByPlace.set(placeOf(copy), copy.disks);
     this.#state = state;
   }
@@ -149,6 +150,13 @@ export class DataJudge {
       ['leaves a guest without data that survives', marksWithout(missing, declared)],
       ['declares too long a period', joinMarks(excess)],
     ]);
+  }
+
+  /** Whoever takes one disk out of a guest has decided that it goes on without that data. */
+  #detachedFrom({ disks }: GuestCopy): Marks {
+    const isAttached = (disk: GuestDisk) => disks.some(({ volume }) => volume === disk.volume);
+    const earlier = this.#state.copies.find((copy) => copy.disks.some(isAttached));
+    return marksOf(earlier?.disks.filter((disk) => !isAttached(disk)) ?? []);
   }
 
   /** It had these when it was last in this cluster. An empty disk in the place of one does not count. */

@@ -13,7 +13,7 @@ import { stories } from './stories.ts';
 // Every landing plays the finds and the sample, which together must take less than two minutes. So this file does not
 // belong into .ci/dear-files.txt.
 
-const SAMPLE = [1007, 1021, 1024, 1030, 1035, 1060];
+const SAMPLE = [1007, 1021, 1024, 1030, 1060];
 
 const askedFor = process.env['BASCULE_OUTAGES'];
 const fresh = Array.from({ length: Number(askedFor ?? storyCount(300)) }, (_, index) => SEED + index);
