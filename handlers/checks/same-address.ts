@@ -136,6 +136,8 @@ async function likeliestFirst(
   return [0, 1, 2, 3].flatMap((level) => ranked.get(level) ?? []);
 }
 
+const IN_THIS_PLAN = 'is part of this plan too';
+
 /** Returns one sentence for each guest that has the same address, and runs or will run. */
 async function clashLines(
   starting: StartingGuest,
@@ -152,10 +154,14 @@ async function clashLines(
       detail ? { ...other, lineage: lineageOf(detail.name, detail) } : other,
     );
     if (!shared) return [];
-    const state = startingGuests.includes(other) ? 'is part of this plan too' : await whyItRuns(other, context);
+    const state = startingGuests.includes(other) ? IN_THIS_PLAN : await whyItRuns(other, context);
     if (!state) return [];
-    const subject = capitalize(context.label(starting.guest));
-    return [`Address conflict: ${subject} ${shared} ${context.label(other.guest)}, which ${state}.`];
+    const sentence = ({ guest }: StartingGuest, clash: string, second: StartingGuest) =>
+      `Address conflict: ${capitalize(context.label(guest))} ${clash} ${context.label(second.guest)}, which ${state}.`;
+    // Two guests of one plan word their conflict alike, so that its card says it once.
+    const isSecond = state === IN_THIS_PLAN && other.guest.vmid < starting.guest.vmid;
+    const reverse = isSecond && describeAddressClash(other, starting);
+    return [reverse ? sentence(other, reverse, starting) : sentence(starting, shared, other)];
   });
   return (await Promise.all(sentences)).flat();
 }
@@ -174,7 +180,7 @@ async function whyItRuns({ guest, onboot }: StartingGuest, context: CheckContext
   const starts = plans.flatMap(changesOfPlan).filter((change) => change.kind === 'start' || makesHaStart(change));
   if (starts.some((change) => 'vmid' in change && change.vmid === guest.vmid)) return 'another run starts';
   const alongside = changesForCheck(sameAddressCheck, (await context.joint?.changes) ?? []);
-  if (alongside.some((change) => 'vmid' in change && change.vmid === guest.vmid)) return 'is part of this plan too';
+  if (alongside.some((change) => 'vmid' in change && change.vmid === guest.vmid)) return IN_THIS_PLAN;
   return undefined;
 }
 

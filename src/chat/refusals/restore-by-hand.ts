@@ -49,7 +49,8 @@ export async function describeRestoreByHand(vmids: string, reader: VisibleCluste
   return {
     lines: [
       `Only a backup brings back ${numberGuests(guests)}. Go on only if you have seen that ${nodes.join(' and ')} is off.`,
-      cardText`Next: type the line below as root on a node that is up. It sets the old configurations aside, and deletes nothing. Then: ${restore}`,
+      cardText`Next: type the line below as root on a node that is up, and then ${restore}`,
+      cardText`The line sets the old configurations aside, and deletes nothing.`,
       ...restores.filter((one) => !isWhole(one)).map((one) => describeLack(one, starts)),
     ],
     code: [...nodes.map(notAMemberLine), setAsideLine(guests)].join(' &&\n'),

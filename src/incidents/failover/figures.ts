@@ -96,7 +96,10 @@ export function describeRecovery(
   if (dataLoss?.backupAt !== undefined)
     text += ` from its backup of ${clockWithZone(dataLoss.backupAt, zone, dataLoss.lastAlive)}`;
   if (dataLoss?.orNewer) text += ' or newer';
-  return dataLoss ? cardText`${text}: ${lossPart({ guest, dataLoss })}.` : `${text}.`;
+  if (!dataLoss) return `${text}.`;
+  const ifOff = stated.lossIfOff(lossClaims(guest.vmid, dataLoss));
+  const smaller = ifOff ? cardText` If its node was off at once, it ${ifOff}.` : '';
+  return cardText`${text}: ${lossPart({ guest, dataLoss })}.${smaller}`;
 }
 
 export function describeDowntimeAndLoss(move: FailoverNews): CardText {

@@ -102,7 +102,9 @@ test('a node that died while the bot was away may have written until it was firs
   await world.becomes('done');
   await passes(2, 40);
 
-  const [, minutes] = /lost up to (\d+) min/.exec(await world.oscar.reads('101 docker was started', 'lost up to'))!;
+  const card = await world.oscar.reads('101 docker was started', 'lost up to');
+  const [, ifCutOff, minutes] = /lost up to (\d+) min.*off at once, .*?lost up to (\d+) min/s.exec(card)!;
+  expect(Number(ifCutOff)).toBeGreaterThan(Number(minutes));
   expect(Number(minutes)).toBeGreaterThanOrEqual(Math.floor(lost / 60));
   expect(Number(minutes)).toBeLessThan(lost / 60 + 2);
 

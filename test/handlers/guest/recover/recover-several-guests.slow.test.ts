@@ -123,7 +123,8 @@ test('two guests of the node with the same address are a danger of the plan', as
   const guests = [vm(101, { kind: 'lxc', config: card('01') }), vm(102, { kind: 'lxc', config: card('02') })];
   const world = await losePve2(await openPair(guests));
   await world.oscar.says(`recover 101,102 ${SAW}`);
-  await world.nina.reads('start 2 guests', 'Address conflict', 'is part of this plan too');
+  const plan = await world.nina.reads('start 2 guests', 'is part of this plan too');
+  expect(count(plan, 'Address conflict')).toBe(1);
 });
 
 test('on shared storage the guests are spread by memory, and those of HA are left to HA', async () => {
