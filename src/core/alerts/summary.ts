@@ -95,7 +95,7 @@ function costOf(alert: Incident, { exceptions, keepOff }: OpenAlerts, now: numbe
 }
 
 /** The name of the cluster stays at the end. */
-function withProblemCount(title: string, problems: number, cluster: string | undefined): string {
+function withProblemCount(title: string, problems: number, cluster = ''): string {
   const end = title.endsWith(`: cluster ${cluster}`) ? `: cluster ${cluster}` : '';
   return `${title.slice(0, title.length - end.length)}, with ${countOf(problems, 'open problem')}${end}`;
 }

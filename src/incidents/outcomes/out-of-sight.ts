@@ -21,7 +21,7 @@ export function doubtWhatIsOutOfSight(parts: Parts, cluster: string, problems: r
     if (question === 'guest-runs' || question === 'replica')
       return lacksQuorum ? 'not checked without quorum' : undefined;
     const isStorageAway = storagesAway.some((one) => one.id === subject && (one.node ?? node) === node);
-    if (question === 'backup' && isStorageAway) return `${subject} is not available`;
+    if (question === 'backup' && subject && isStorageAway) return `${subject} is not available`;
     const isServerAway =
       backupServer && away.some((news) => takesAway(news, backupServer.server, backupServer.datastore));
     return isServerAway ? `${backupServer.server} is not available` : undefined;
