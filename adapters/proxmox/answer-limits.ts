@@ -2,7 +2,7 @@ import { MIB } from '../../src/core/basics/byte-units.ts';
 import { isRecord, parseJson } from '../../src/core/basics/json.ts';
 import { whyJsonIsTooBig } from '../../src/core/basics/json-limits.ts';
 
-/** An answer of Proxmox VE or a Backup Server beyond these limits is refused whole. docs/reference/limits.md lists them. */
+/** An answer of Proxmox VE or a Backup Server beyond these limits is refused whole. */
 
 export const MAX_ANSWER_BYTES = 64 * MIB;
 

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { schedules } from '../../handlers/index.ts';
 import { PLAN_DANGER_CODES } from '../../src/core/plans/danger-codes.ts';
 import { alertKindTables } from './alert-kinds/index.ts';
-import { fiveJobsTable } from './five-jobs.ts';
 import { commandsPage, goalsTable } from './manual-commands.ts';
 import { rightsTables } from './manual-rights.ts';
 import { settingsTable } from './manual-settings.ts';
@@ -72,7 +71,6 @@ function fillParts(file: string, parts: Readonly<Record<string, string>>): strin
 
 /** For each page with generated parts, a function that gives the whole text that it must have. */
 export const generatedPages: Readonly<Record<string, () => string>> = {
-  'docs/reference/limits.md': () => fillParts('docs/reference/limits.md', { sites: fiveJobsTable() }),
   'docs/reference/install-and-remove.md': () =>
     fillParts('docs/reference/install-and-remove.md', { 'watch-only': `\`\`\`yaml\n${monitoringOnlyConfig()}\`\`\`` }),
   'docs/reference/rights.md': () => fillParts('docs/reference/rights.md', rightsTables()),

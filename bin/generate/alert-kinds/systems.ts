@@ -12,7 +12,11 @@ export const STORAGE = {
       ['warning', 'critical'],
       HAS_ROOM,
     ],
-    ['It grows steadily and [will be full soon](#growth-forecasts).', ['warning', 'error'], 'The growth stops.'],
+    [
+      'It grows steadily and will be full within 3 h to 7 days, depending on how long it has grown.',
+      ['warning', 'error'],
+      'The growth stops.',
+    ],
   ],
   'disk-full': [
     [
@@ -20,7 +24,11 @@ export const STORAGE = {
       ['warning', 'critical'],
       HAS_ROOM,
     ],
-    ['It grows steadily and [will be full soon](#growth-forecasts).', ['warning', 'error'], 'The growth stops.'],
+    [
+      'It grows steadily and will be full within 3 h to 7 days, depending on how long it has grown.',
+      ['warning', 'error'],
+      'The growth stops.',
+    ],
   ],
   'storage-offline': [
     ['A storage, a Backup Server or a datastore is not available.', ['warning', 'error'], WORKS],

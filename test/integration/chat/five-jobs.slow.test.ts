@@ -2,20 +2,40 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { DEMO_VM_SETTINGS, demoWorld, withVmSources } from '../../../adapters/simulator/index.ts';
-import {
-  type FileSource,
-  GUEST_KINDS,
-  listFileSources,
-  SITE_KINDS,
-  type SiteKind,
-} from '../../../bin/generate/five-jobs.ts';
 import { QUORUM_OK, RUN_IT } from '../../../src/core/text/common-words.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { withRounds } from '../../support/fakes/replication-rounds.ts';
 import { ed25519 } from '../../support/platforms/github-keys.ts';
 import { everyNth } from '../../support/setup/extent.ts';
 
-/** Every cell of the table in docs/reference/limits.md. Each guest, snapshot and backup is made from chat. */
+/** The five jobs for each kind of guest and site. Each guest, snapshot and backup is made from chat. */
+
+interface SiteKind {
+  readonly name: string;
+  /** The type of the guests' storage, as storage.cfg names it. */
+  readonly storage: 'zfspool' | 'lvmthin' | 'btrfs' | 'dir' | 'rbd' | 'nfs' | 'lvm';
+  readonly replication: 'yes' | 'no second node' | 'needs ZFS' | 'not needed';
+  readonly hasContainerSnapshots: boolean;
+}
+
+const SITE_KINDS: readonly SiteKind[] = [
+  { name: 'one host, LVM-thin', storage: 'lvmthin', replication: 'no second node', hasContainerSnapshots: true },
+  { name: 'one host, btrfs', storage: 'btrfs', replication: 'no second node', hasContainerSnapshots: true },
+  { name: 'cluster, ZFS', storage: 'zfspool', replication: 'yes', hasContainerSnapshots: true },
+  { name: 'cluster, directory', storage: 'dir', replication: 'needs ZFS', hasContainerSnapshots: false },
+  { name: 'cluster, Ceph RBD', storage: 'rbd', replication: 'not needed', hasContainerSnapshots: true },
+  { name: 'cluster, NFS', storage: 'nfs', replication: 'not needed', hasContainerSnapshots: false },
+  { name: 'cluster, shared LVM', storage: 'lvm', replication: 'not needed', hasContainerSnapshots: false },
+];
+
+const GUEST_KINDS = ['container', 'VM'] as const;
+type FileSource = 'snapshot' | 'vzdump file' | 'Backup Server';
+
+function listFileSources(site: SiteKind, guest: (typeof GUEST_KINDS)[number]): readonly FileSource[] {
+  if (guest === 'VM') return ['Backup Server'];
+  const backups = ['vzdump file', 'Backup Server'] as const;
+  return site.hasContainerSnapshots ? ['snapshot', ...backups] : backups;
+}
 
 let world: World;
 
