@@ -48,7 +48,6 @@ export function wordRoomToMake(room: RoomToMake | undefined): {
 } {
   if (!room) return { lines: [] };
   const { node, guests, rootLines = [] } = room;
-  const again = commandText('node return', { node });
   const intro = 'To make room, delete old disks whose changes nobody needs';
   const blocks = [
     ...guests.flatMap(({ rootBlock, ...guest }) =>
@@ -56,10 +55,14 @@ export function wordRoomToMake(room: RoomToMake | undefined): {
     ),
     ...rootLines.map((line) => codeBlock(line)),
   ];
-  if (blocks.length > 0) return { lines: [cardText`${intro}, as root on ${node}. Then: ${again}`, ...blocks] };
+  if (blocks.length > 0)
+    return { lines: [cardText`${intro}, as root on ${node}, and ask for the return again.`, ...blocks] };
   const offers = guests.map(({ vmid }) => deleteOffer({ vmid, node }));
   const first = commandText('disk remove', offers[0]?.options);
   const later = guests.slice(1).map(({ vmid }) => vmid);
   const others = later.length > 0 ? `, and likewise for ${later.join(', ')}` : '';
-  return { lines: [cardText`${intro}: ${first}${others}. Then: ${again}`], offers: offers.slice(0, MAX_BUTTONS) };
+  return {
+    lines: [cardText`${intro}: ${first}${others}. Ask for the return again afterwards.`],
+    offers: offers.slice(0, MAX_BUTTONS),
+  };
 }

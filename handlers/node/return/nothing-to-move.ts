@@ -1,6 +1,6 @@
 import { throwRefusal } from '../../../src/core/failure.ts';
 import { goBackAdvice } from '../../../src/core/old-disks/offers.ts';
-import { asCode, cardText, joinLines } from '../../../src/core/text/card-text.ts';
+import { joinLines } from '../../../src/core/text/card-text.ts';
 import { describeFact, type ReturnFact, rootBlocksOf } from './facts.ts';
 import { type RoomToMake, wordRoomToMake } from './make-room.ts';
 
@@ -29,7 +29,7 @@ export function refuseEmptyPlan(node: string, left: readonly ReturnFact[], { roo
   }
   throwRefusal('conflict', {
     why,
-    next: cardText`resolve that, then ${asCode(`{root}node return ${node}`)}`,
+    next: 'resolve that, then ask again',
     needs: [],
   });
 }
