@@ -1,9 +1,11 @@
 import { SqlStore } from '../../../adapters/store/sql-store.ts';
 import { ChatReceiver } from '../../../src/chat/receiver.ts';
+import { newestPerMember } from '../../../src/core/alerts/members.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
 import type { Danger } from '../../../src/core/plans/dangers.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { withLinesFolded } from '../../../src/core/text/folded.ts';
+import { isSystemNews } from '../../../src/incidents/grouping/system-groups.ts';
 import { Outbox } from '../../../src/messages/outbox.ts';
 import { brokenRules, type ShapeRule } from '../oracles/card-shape.ts';
 
@@ -59,7 +61,10 @@ SqlStore.prototype.saveOffers = function (offers) {
 };
 
 SqlStore.prototype.saveIncident = function (incident) {
-  kindsById.set(incident.id, `alert ${incident.kind}`);
+  // Such a card has a layout of its own, whichever kind is the worst on it.
+  const members = newestPerMember(incident.news);
+  const isOfSystems = members.length > 1 && members.some(isSystemNews);
+  kindsById.set(incident.id, isOfSystems ? 'alert of several systems' : `alert ${incident.kind}`);
   return saveIncident.call(this, incident);
 };
 

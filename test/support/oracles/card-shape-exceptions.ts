@@ -5,7 +5,9 @@ import type { ShapeRule } from './card-shape.ts';
  * kind of its alert, the command that it answers, or the first part of its message's key.
  */
 export const SHAPE_EXCEPTIONS: Readonly<Record<string, readonly ShapeRule[]>> = {
-  baseline: ['commands'],
+  'alert disk-full': ['buttons'],
+  'alert of several systems': ['steps'],
+  baseline: ['commands', 'buttons'],
   'command rules check': ['commands'],
   notice: ['commands'],
 };

@@ -9,7 +9,8 @@ const FINDINGS_FILE = process.env['BASCULE_CARD_FINDINGS'];
 function check(): void {
   const found = takeMisshapen().filter(({ kind, rule }) => !SHAPE_EXCEPTIONS[kind]?.includes(rule));
   const file = expect.getState().testPath;
-  if (FINDINGS_FILE) for (const one of found) appendFileSync(FINDINGS_FILE, `${JSON.stringify({ ...one, file })}\n`);
+  if (!FINDINGS_FILE) expect(found, 'Move something to Details. Do not join sentences.').toEqual([]);
+  else for (const one of found) appendFileSync(FINDINGS_FILE, `${JSON.stringify({ ...one, file })}\n`);
 }
 
 beforeEach(({ onTestFinished }) => onTestFinished(check));
