@@ -75,7 +75,7 @@ export function findAskedOffer(
       options: Object.fromEntries(Object.entries(way.options).filter(([, value]) => value !== '')),
     }));
     const request = ways.map((way) => findRequestDoing(way, requests)).find(Boolean);
-    if (request) return { label: label.replace(/…$/, ''), request };
+    if (request) return { label, request };
   }
   return undefined;
 }

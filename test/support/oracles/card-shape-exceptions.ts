@@ -9,5 +9,6 @@ export const SHAPE_EXCEPTIONS: Readonly<Record<string, readonly ShapeRule[]>> = 
   'alert of several systems': ['steps'],
   baseline: ['commands', 'buttons'],
   'command rules check': ['commands'],
+  'leftovers of a run': ['shell'],
   notice: ['commands'],
 };
