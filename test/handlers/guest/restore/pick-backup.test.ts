@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { findSkippedBackups, pickBackup } from '../../../../handlers/guest/restore/pick-backup.ts';
 import type { Backup } from '../../../../src/core/cluster/cluster.ts';
 import type { Plan } from '../../../../src/core/plans/plan.ts';
+import { parseArchivedConfig } from '../../../../src/core/pve/archived-guest.ts';
 import { planOf } from '../../../support/commands/call-command.ts';
 import { backup } from '../../../support/commands/fake-cluster-reader.ts';
 import { orRefusal } from '../../../support/commands/outcomes.ts';
@@ -143,4 +144,13 @@ test.each([
 ])('a twin’s backup %s', async (_, pickedAge, from, isNamed) => {
   const skipped = await findSkippedBackups(backup(103, pickedAge), 'ovh1', from, withBackups(103, [OF_TWIN]));
   expect(skipped.length > 0).toBe(isNamed);
+});
+
+test('without a record of twins, the newest skipped backup with the guest’s MAC address is named', async () => {
+  const backups = [backup(103, 1, OF_STRANGER), backup(103, 2, OF_STRANGER), backup(103, 3)];
+  const backupGuest = async (_: string, volid: string) =>
+    parseArchivedConfig(`net0: name=eth0,hwaddr=BC:24:11:00:00:0${volid === backups[0]?.volid ? 2 : 1}\n`);
+  const usual = contextOf(scenarioWith(inWorld({ backups })));
+  const context = { ...usual, reader: { ...usual.reader, backupGuest } };
+  expect(await findSkippedBackups(backups[2]!, 'ovh1', undefined, context)).toEqual([backups[1]]);
 });

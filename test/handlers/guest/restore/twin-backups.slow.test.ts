@@ -37,25 +37,26 @@ test('going home names the spare’s newer backup, and a free number passes over
   expect(world.readNote('prod', 101)).toBe('afternoon');
 });
 
-test('a guest comes home with a word of the backup that a spare has made, of which the bot has no record', async () => {
-  const backUpElsewhere = async (world: Omit<SpareWorld, 'bot' | 'store'>) => {
-    await world.restoresInProxmox('spare', 101);
-    world.writeNote('spare', 101, 'afternoon');
-    await world.asRoot('spare', 'POST', '/nodes/virt2/vzdump', {
-      vmid: 101,
-      storage: 'pbs',
-      'notes-template': 'spare wiki',
-    });
-    await world.power('spare', 101, 'shutdown');
-    await world.asRoot('prod', 'POST', '/nodes/virt1/lxc/101/status/stop');
-  };
-  const world = await openSpareWorld({ before: backUpElsewhere });
-  const ofSpare = world.spare.backups.of(101).at(-1)?.volid;
+test('a backup that a spare has made before the bot came is named, and taken under a free number', async () => {
+  const world = await openSpareWorld({
+    before: async (site) => {
+      await site.restoresInProxmox('spare', 101);
+      site.writeNote('spare', 101, 'afternoon');
+      await site.asRoot('spare', 'POST', '/nodes/virt2/vzdump', {
+        vmid: 101,
+        storage: 'pbs',
+        'notes-template': 'spare',
+      });
+      await site.power('spare', 101, 'shutdown');
+      await site.power('prod', 101, 'stop');
+    },
+  });
+  const wayToTakeIt = `To take it, add from:${world.spare.backups.of(101).at(-1)?.volid}`;
+  expect((await world.types('restore 101 cluster:prod')).text).toContain(wayToTakeIt);
 
-  const plan = await world.types('restore 101 overwrite:yes cluster:prod');
-
-  expect(plan.text).toContain(`To take it, add from:${ofSpare}`);
-  await world.carriesOut(await world.presses('Restore the newer backup instead'));
+  await world.asRoot('prod', 'DELETE', '/nodes/virt1/lxc/101');
+  await world.passes(2);
+  await world.carriesOut('restore 101 overwrite:yes cluster:prod');
   expect(world.readNote('prod', 101)).toBe('afternoon');
 });
 
