@@ -1,21 +1,21 @@
-import { nextStep } from '../../src/core/alerts/advice.ts';
-import { ALERT_KEYS } from '../../src/core/alerts/alert-keys.ts';
-import type { Incident } from '../../src/core/alerts/incident.ts';
-import { type KeepOffOrder, keepOffText } from '../../src/core/alerts/keep-off.ts';
-import { isKind, kindHasTrait } from '../../src/core/alerts/news-kinds.ts';
-import { isAboutWholeQuestion, type ShownOutcome } from '../../src/core/alerts/outcome.ts';
-import { type Problem, problemsOfAlert } from '../../src/core/alerts/problems.ts';
-import { guestsOfNews } from '../../src/core/alerts/subjects.ts';
-import type { SummaryCard } from '../../src/core/alerts/summary.ts';
-import { toMs } from '../../src/core/basics/time-units.ts';
-import type { Card, CardText } from '../../src/core/chat/card.ts';
-import type { Guest } from '../../src/core/cluster/cluster.ts';
-import type { ReadContext } from '../../src/core/commands/command.ts';
-import { cardText, cardTimeNear } from '../../src/core/text/card-text.ts';
-import { countOf, listFirstNames } from '../../src/core/text/format.ts';
-import { type GuestOutcome, outcomeRows } from '../../src/core/text/outcome-rows.ts';
-import { joinText } from '../../src/core/text/parts.ts';
-import { namesOfGuests } from '../../src/core/text/stated.ts';
+import { nextStep } from '../../../src/core/alerts/advice.ts';
+import { ALERT_KEYS } from '../../../src/core/alerts/alert-keys.ts';
+import type { Incident } from '../../../src/core/alerts/incident.ts';
+import { type KeepOffOrder, keepOffText } from '../../../src/core/alerts/keep-off.ts';
+import { isKind, kindHasTrait } from '../../../src/core/alerts/news-kinds.ts';
+import { isAboutWholeQuestion, type ShownOutcome } from '../../../src/core/alerts/outcome.ts';
+import { type Problem, problemsOfAlert } from '../../../src/core/alerts/problems.ts';
+import { guestsOfNews } from '../../../src/core/alerts/subjects.ts';
+import type { SummaryCard } from '../../../src/core/alerts/summary.ts';
+import { toMs } from '../../../src/core/basics/time-units.ts';
+import type { Card, CardText } from '../../../src/core/chat/card.ts';
+import type { Guest } from '../../../src/core/cluster/cluster.ts';
+import type { ReadContext } from '../../../src/core/commands/command.ts';
+import { cardText, cardTimeNear } from '../../../src/core/text/card-text.ts';
+import { countOf, listFirstNames } from '../../../src/core/text/format.ts';
+import { type GuestOutcome, outcomeRows } from '../../../src/core/text/outcome-rows.ts';
+import { joinText } from '../../../src/core/text/parts.ts';
+import { namesOfGuests } from '../../../src/core/text/stated.ts';
 
 /** While a node has failed, `status` names it, the guests that are down and the alert. What follows from them is folded. */
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { suggestingPathOption, suggestingVersionOption } from '../../../handlers/file/suggestions.ts';
-import { fail } from '../../../src/core/failure.ts';
+import { suggestingPathOption, suggestingVersionOption } from '../../../../handlers/file/versions/suggestions.ts';
+import { fail } from '../../../../src/core/failure.ts';
 
 const GUEST = { vmid: 103, type: 'lxc', name: 'wiki', node: 'ovh1', mac: 'AA' };
 const NOW = Date.UTC(2027, 0, 13, 12) / 1000;

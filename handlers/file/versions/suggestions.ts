@@ -1,15 +1,15 @@
-import { isUsableBackup } from '../../src/core/backups/usable-backups.ts';
-import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
-import type { CompletionChoice } from '../../src/core/chat/chat.ts';
-import type { Backup, Guest } from '../../src/core/cluster/cluster.ts';
-import type { FileSuggestionContext } from '../../src/core/commands/command.ts';
-import { unlessFailed } from '../../src/core/failure.ts';
-import type { FilePath } from '../../src/core/node-program/nodes.ts';
-import { formatIsoDateTimeWithZone } from '../../src/core/text/format.ts';
-import { within } from '../../src/core/waiting/within.ts';
-import { isSecretPath, readPath } from '../guest/file-paths.ts';
-import { fileVersionOption, pathOption } from '../options/index.ts';
-import { meansTime, timeRangeOf } from '../options/past-time.ts';
+import { isUsableBackup } from '../../../src/core/backups/usable-backups.ts';
+import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
+import type { CompletionChoice } from '../../../src/core/chat/chat.ts';
+import type { Backup, Guest } from '../../../src/core/cluster/cluster.ts';
+import type { FileSuggestionContext } from '../../../src/core/commands/command.ts';
+import { unlessFailed } from '../../../src/core/failure.ts';
+import type { FilePath } from '../../../src/core/node-program/nodes.ts';
+import { formatIsoDateTimeWithZone } from '../../../src/core/text/format.ts';
+import { within } from '../../../src/core/waiting/within.ts';
+import { isSecretPath, readPath } from '../../guest/file-paths.ts';
+import { fileVersionOption, pathOption } from '../../options/index.ts';
+import { meansTime, timeRangeOf } from '../../options/past-time.ts';
 import {
   backupVersionName,
   listBackupFolder,
@@ -17,8 +17,8 @@ import {
   meansBackup,
   nodeForBackupQueries,
   unopenedBackup,
-} from './versions/backups.ts';
-import { assertBackupOfGuest } from './versions/pick.ts';
+} from './backups.ts';
+import { assertBackupOfGuest } from './pick.ts';
 import {
   labelContents,
   oneVersionPerContent,
@@ -27,8 +27,8 @@ import {
   toSourcedVersion,
   unopenedSnapshots,
   withDistinctNames,
-} from './versions/version.ts';
-import { listVzdumpFiles } from './versions/vzdump-files.ts';
+} from './version.ts';
+import { listVzdumpFiles } from './vzdump-files.ts';
 
 /** This file suggests paths and versions while they are typed. The caller has checked that the person may see them. */
 
