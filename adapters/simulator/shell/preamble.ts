@@ -64,6 +64,7 @@ const KEEP_DEV_NULL = `
 exec 9>/dev/null
 with_open_null() {
   local lines=\${1//'> /dev/null'/>/dev/null} descriptor='>&9'
+  lines=\${lines//'&>/dev/null'/"$descriptor 2$descriptor"}
   printf '%s' "\${lines//'>/dev/null'/"$descriptor"}"
 }
 if [[ $- == *i* ]]; then

@@ -59,7 +59,8 @@ test('what follows a program that is not simulated does not run', async () => {
 });
 
 test('simulated and harmless programs work together, and output can be discarded', async () => {
-  const line = "pvecm status >/dev/null && ! pct unlock 999 2> /dev/null && pvecm status | grep Quorate | tr -d ' '";
+  const line =
+    "pvecm status >/dev/null && ! pct unlock 999 2> /dev/null && ! pct unlock 999 &>/dev/null && pvecm status | grep Quorate | tr -d ' '";
   expect(await shells.type('ovh3', line)).toEqual({ code: 0, out: 'Quorate:Yes\n', err: '' });
 });
 
