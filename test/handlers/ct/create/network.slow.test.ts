@@ -22,7 +22,7 @@ describe('a container that asks for its address', () => {
     world.simulator.world.state.leases.forEach((_, key, leases) => void leases.set(key, '10.20.0.105/24'));
     await answers(world, 'ssh list 101', 'the container no longer has that address');
     await answers(world, 'ct show 101', 'dhcp (10.20.0.105/24) vmbr0 VLAN 20');
-    await answers(world, 'ssh extend alice 101 2d', 'The jump host leads to 10.20.0.100', 'ssh grant');
+    await answers(world, 'ssh extend alice 101 40d', 'The jump host leads to 10.20.0.100', 'ssh grant');
     await world.runs('access-reconcile');
     await world.oscar.reads('SSH access NOT as granted', 'leads to 10.20.0.100, which the container no longer has');
   });
