@@ -106,11 +106,14 @@ const AGENTS_MS = toMs(4);
 
 /** Asks the agents of the running VMs other than `ownVmid`, since an address that was set inside is in no config. */
 export async function readReportedAddresses(
-  { everything, nodes }: NetworkSources,
+  { everything, nodes, silentAgents }: Pick<PlanContext, 'everything' | 'nodes' | 'silentAgents'>,
   ownVmid?: number,
 ): Promise<ReadonlyMap<string, Guest>> {
   const guests = await everything.guests();
   const vms = guests.filter(({ status, type, vmid }) => type === 'qemu' && status === 'running' && vmid !== ownVmid);
+  // A few dead agents would use up the time, so those that are known are asked last.
+  const silent = new Set(silentAgents());
+  vms.sort((a, b) => Number(silent.has(a.vmid)) - Number(silent.has(b.vmid)));
   const reported = new Map<string, Guest>();
   let isLate = false;
   const askAgent = async (vm: GuestDetail) => {

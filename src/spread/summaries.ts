@@ -25,6 +25,7 @@ interface Pulse {
   readonly size?: ReturnType<MonitoringFacts['size']>;
   readonly nodesUp?: ReturnType<MonitoringFacts['nodesUp']>;
   readonly checkedForReceives?: ReturnType<MonitoringFacts['checkedForReceives']>;
+  readonly silentAgents?: ReturnType<MonitoringFacts['silentAgents']>;
   readonly presence?: ReturnType<MonitoringFacts['presence']>;
   readonly systems?: ReturnType<MonitoringFacts['systems']>;
   readonly remoteStorages?: ReturnType<MonitoringFacts['remoteStorages']>;
@@ -97,6 +98,7 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
     size: facts.size(cluster),
     nodesUp: facts.nodesUp(cluster),
     checkedForReceives: facts.checkedForReceives(cluster),
+    silentAgents: facts.silentAgents(cluster),
     presence: facts.presence(cluster),
     remoteStorages: facts.remoteStorages(cluster),
     lostBackups: facts.lostBackups(cluster),
@@ -150,6 +152,7 @@ export class ClusterSummaries {
     size: (cluster) => this.#byCluster.get(cluster)?.pulse.size,
     nodesUp: (cluster) => this.#byCluster.get(cluster)?.pulse.nodesUp,
     checkedForReceives: (cluster) => this.#byCluster.get(cluster)?.pulse.checkedForReceives,
+    silentAgents: (cluster) => this.#byCluster.get(cluster)?.pulse.silentAgents ?? [],
     presence: (cluster) => this.#byCluster.get(cluster)?.pulse.presence,
     guests: (cluster) => [...(this.#byCluster.get(cluster)?.guests.values() ?? [])].filter(({ template }) => !template),
     systems: (cluster) => this.#byCluster.get(cluster)?.pulse.systems?.map(readStoredReport),

@@ -8,6 +8,7 @@ import {
   type Given,
   guest,
   hidden,
+  inContext,
   scenarioWith,
   unanswered,
   world,
@@ -133,6 +134,21 @@ const hasAgent = all(cards(200, { mac: MAC, ip: undefined }), guest(200, { hasAg
 const reports = (ip: string) =>
   all(hasAgent, answers({ vmInterfaces: async () => [{ name: 'eth0', mac: MAC, addresses: [`${ip}/24`] }] }));
 
+const DEAD = [190, 191, 192, 193];
+/** Their agents never answer, and the cluster lists them before VM 200. */
+const behindDeadAgents = all(
+  ...[...DEAD, 200].map((vmid) => guest(vmid, { type: 'qemu', node: 'ovh1', status: 'running', hasAgent: true })),
+  inContext(({ everything }) => {
+    const asked: number[] = [];
+    const vmInterfaces: typeof everything.vmInterfaces = async (vm) => {
+      asked.push(vm.vmid);
+      // The time is up after the first two.
+      return asked.length <= 2 && !DEAD.includes(vm.vmid) ? everything.vmInterfaces(vm) : [];
+    };
+    return { everything: { ...everything, vmInterfaces }, silentAgents: () => DEAD };
+  }),
+);
+
 // biome-ignore format: this is a table
 test.each<[string, Typed, string, RegExp | undefined, ...Given[]]>([
   ['skips the number that gives it', {}, '10.1.0.101/24', undefined, reports('10.1.0.100')],
@@ -141,6 +157,7 @@ test.each<[string, Typed, string, RegExp | undefined, ...Given[]]>([
   ['warns if its number was typed', { vmid: '100' }, '10.1.0.100/24', /already uses/, reports('10.1.0.100')],
   ['does not name a hidden VM', TYPED, '10.1.0.50/24', /^A running VM already/, reports('10.1.0.50'), hidden(200)],
   ['does not ask a stopped VM', {}, '10.1.0.100/24', undefined, reports('10.1.0.100'), guest(200, { status: 'stopped' })],
+  ['asks a live agent before dead ones', {}, '10.1.0.101/24', undefined, reports('10.1.0.100'), behindDeadAgents],
   ['goes on without an answer', {}, '10.1.0.100/24', undefined, hasAgent, unanswered('vmInterfaces')],
 ])('of an address that a guest agent reports, a new container %s', async (_, typed, address, says, ...given) => {
   const { intent, risks } = await planContainer({ node: 'ovh1', ...typed }, contextOf(scenarioWith(...given)) as Context);

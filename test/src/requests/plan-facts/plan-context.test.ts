@@ -74,6 +74,7 @@ test.each<[string, Scenario, (context: PlanContext) => unknown, unknown]>([
   ['the storages that Ceph blocks', withSystem({ troubles: [{ blockedStorages: ['rbd'] }] }), (context) => context.blockedStorages, ['rbd']],
   ['the copies that Proxmox does not make', withSystem({ copies: { at: 7 } }), (context) => context.copies, { at: 7 }],
   ['the space in VMs', withSystem({ vmSpace: { at: 7 } }), (context) => context.vmSpace, { at: 7 }],
+  ['the guest agents that are silent', { parts: { silentAgents: (cluster: string) => (cluster === 'off' ? [200] : []) } }, (context) => context.silentAgents(), [200]],
   ['the reserved numbers', { store: { reserved: () => ['vmid/off/200'] } }, (context) => [...context.reserved], ['vmid/off/200']],
 ])('a plan learns of %s', async (_, scenario, read, expected) => {
   const command = commandOf();
