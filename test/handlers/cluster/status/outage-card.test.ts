@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import type { AlertReader, Incident } from '../../../src/core/alerts/incident.ts';
-import { NO_ORDERS } from '../../../src/core/alerts/keep-off.ts';
-import type { News } from '../../../src/core/alerts/news.ts';
-import type { ShownOutcome } from '../../../src/core/alerts/outcome.ts';
-import { cardTextAsString } from '../../../src/core/text/card-text.ts';
-import { noAlerts, summaryOf } from '../../support/commands/call-command.ts';
-import { fourNodes, NOW, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
-import { withWording } from '../../support/fakes/wording.ts';
-import { closedCard } from '../../support/platforms/closed-card.ts';
+import type { AlertReader, Incident } from '../../../../src/core/alerts/incident.ts';
+import { NO_ORDERS } from '../../../../src/core/alerts/keep-off.ts';
+import type { News } from '../../../../src/core/alerts/news.ts';
+import type { ShownOutcome } from '../../../../src/core/alerts/outcome.ts';
+import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
+import { noAlerts, summaryOf } from '../../../support/commands/call-command.ts';
+import { fourNodes, NOW, withNodesOff } from '../../../support/commands/fake-cluster-reader.ts';
+import { withWording } from '../../../support/fakes/wording.ts';
+import { closedCard } from '../../../support/platforms/closed-card.ts';
 
 const world = () => withNodesOff(fourNodes(), 'ovh1');
 const onOvh1 = fourNodes().guests.filter(({ node, status }) => node === 'ovh1' && status === 'running');
@@ -79,7 +79,7 @@ function statusBeside(more: Partial<AlertReader> = {}) {
 
 test('in an outage, status names the node, the guests that are down and the alert, and folds what follows', async () => {
   const card = await statusBeside();
-  await expect(closedCard(card)).toMatchFileSnapshot('../../fixtures/golden/cards/status-in-an-outage.txt');
+  await expect(closedCard(card)).toMatchFileSnapshot('../../../fixtures/golden/cards/status-in-an-outage.txt');
   expect(card.details?.map(cardTextAsString)).toEqual(
     expect.arrayContaining(['Replication FAILED: 104-0', 'ovh1: UNREACHABLE']),
   );
