@@ -14,7 +14,7 @@ const NAME_THE_GUESTS = cardText`Bascule needs the guests by name, tag or pool. 
 const DELETE_SNAPSHOTS = cardText`Bascule deletes snapshots by name or by age: ${asCode('{root}snapshot delete tag:TAG NAME')} or ${asCode('{root}snapshot delete older:30d')}. ${asCode('{root}snapshot list older:7d')} shows the old ones.`;
 const ROLES_ARE_IN_CONFIG = cardText`Roles are set in the config of Bascule, not from the chat. ${asCode('{root}whoami')} shows yours.`;
 const STOP_TESTS = cardText`Bascule does not change the nightly backup tests from the chat. To turn them off and keep the backups, write ${asCode('enabled: false')} under ${asCode('automations.backup-tests')} in the config. To leave out one guest, see “Test every guest each month” in the manual. ${asCode('{root}run cancel')} stops a test that runs.`;
-const MUTE_ALERTS = cardText`Bascule silences alerts by guest, node or kind, and the jobs go on. ${asCode('{root}help alert silence')} shows how. The mails of a job are set in Proxmox.`;
+const MUTE_ALERTS = cardText`Bascule silences alerts by guest, node or kind, and the jobs go on. Use ${asCode('{root}alert silence')} for that. The mails of a job are set in Proxmox.`;
 const BACKUP_OF_A_PART =
   'Bascule does not leave a part of a guest out of its backups. In Proxmox, untick Backup in the settings of that disk. For folders of a container, the job has exclude-path.';
 const JOB_EXAMPLE = asCode('{root}replication add GUEST NODE schedule:*/30 rate:50');
