@@ -50,4 +50,12 @@ export const FINDS: readonly Find[] = [
       ['she acts', 'button shutdown 101 in off'],
     ],
   },
+  {
+    fault: 'a twin was set aside without a word about its disk that no backup holds',
+    site: { is: 'a host and its spare', guests: [{ dataDisk: 'left out', cover: 'standby copy' }] },
+    steps: [
+      ['she starts a guest', '101 in spare'],
+      ['she acts', 'button shutdown 101 in off'],
+    ],
+  },
 ];

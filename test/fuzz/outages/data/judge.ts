@@ -93,12 +93,14 @@ export class DataJudge {
 
   judge(act: Act, state: DataState): Violation[] {
     const violations = this.#judgeDeletions(act, state);
-    const places = act.claims.filter(({ fate }) => fate === 'kept' || fate === 'backed-up');
-    const declared = joinMarks(places.map((claim) => marksMeantBy(claim, state.holders, state)));
+    const declaredAs = (fate: SoleCopyClaim['fate']) =>
+      joinMarks(act.claims.filter((claim) => claim.fate === fate).map((claim) => marksMeantBy(claim, state.holders, state)));
+    const declared = joinMarks([declaredAs('kept'), declaredAs('backed-up')]);
     if (act.isGreen && !act.isChosen)
       for (const vmid of this.#current.keys()) violations.push(...this.#judgeWhatIsLeft(vmid, act, declared, state));
     this.#declaredDeletions.push(...act.claims.filter(({ fate }) => fate === 'deleted'));
-    this.#knownToBeLeft = joinMarks([this.#knownToBeLeft, declared]);
+    // What a move has backed up must still arrive.
+    this.#knownToBeLeft = joinMarks([this.#knownToBeLeft, declaredAs('kept')]);
     this.accept(state);
     return violations;
   }
@@ -192,17 +194,13 @@ function marksMeantBy(claim: SoleCopyClaim, holders: readonly Holder[], after: D
     (holder.isBackup ?? false) === (fate === 'backed-up') &&
     (node === undefined || (holder.node ?? node) === node) &&
     (!isVolid || holder.volid === disk);
-  return joinMarks(
-    holders.filter(isNamed).map((holder) => {
-      const marks = ofGuest(holder.marks, vmid).filter((mark) => isVolid || (disk ?? mark.disk) === mark.disk);
-      if (isWhole) return marks;
-      return marksBetween(marks, (since ?? startOfLastChanges(holder, after)) - TOLERANCE, until + TOLERANCE);
-    }),
-  );
+  const all = ofGuest(marksOf(holders.filter(isNamed)), vmid);
+  const marks = all.filter((mark) => isVolid || (disk ?? mark.disk) === mark.disk);
+  return isWhole ? marks : marksBetween(marks, (since ?? startOfLastChanges(marks, after)) - TOLERANCE, until + TOLERANCE);
 }
 
-/** Without a time, a disk's last changes follow the state that the guest has gone on from. There must be such a state. */
-function startOfLastChanges({ marks }: Holder, { copies, holders }: DataState): number {
+/** Without a time, the last changes follow the state that the guest has gone on from. There must be such a state. */
+function startOfLastChanges(marks: Marks, { copies, holders }: DataState): number {
   const ends = [...copies.map((copy) => marksOfCopies([copy])), marksOf(holders.filter(({ isBackup }) => isBackup))]
     .map((other) => marksInBoth(marks, other))
     .filter((shared) => shared.length > 0)

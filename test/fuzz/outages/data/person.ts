@@ -1,3 +1,4 @@
+import { keptInBackup } from '../../../../src/core/chat/sole-copies.ts';
 import { changesOfPlan } from '../../../../src/core/changes/step-changes.ts';
 import { ChatUser, type Outcome } from '../chat-user.ts';
 import type { Act } from './judge.ts';
@@ -19,7 +20,7 @@ const SIGHTING = 'its power supply is dead';
 /** She takes an offer once, and seldom again if an alert goes on making it. */
 const REPEAT_FACTOR = 0.15;
 /** Beside the offers of cards, she may start a guest that runs nowhere, or do nothing. */
-const WEIGHTS = { start: 16, nothing: 8 };
+const WEIGHTS = { start: 16, nothing: 6, nothingInAnOutage: 1 };
 
 const keyOf = (offer: Offer): string => `${offer.message?.key} ${identityOf(offer)}`;
 
@@ -49,7 +50,7 @@ export class Person {
     return [
       ...(await this.offers()),
       ...starts.map((start) => ({ ...start, to: `start ${start.to}`, weight: WEIGHTS.start })),
-      { to: 'nothing', weight: WEIGHTS.nothing, act: async () => undefined },
+      { to: 'nothing', weight: this.#world.vmids.some(isDown) ? WEIGHTS.nothingInAnOutage : WEIGHTS.nothing, act: async () => undefined },
     ];
   }
 
@@ -92,12 +93,15 @@ export class Person {
     const { command, plan, state } = request;
     const ofDangers = plan.risks.flatMap(({ claims = [] }) => claims);
     const ofFacts = plan.observations.flatMap(({ claims = [] }) => claims).filter((one) => one.kind === 'sole-copy');
+    const changes = changesOfPlan(plan);
+    // A plan that makes a backup has that as a step, and no danger for it.
+    const ofSteps = changes.flatMap((change) => (change.kind === 'back-up' ? keptInBackup({ vmid: change.vmid }) : []));
     return {
       by: command.replace(/^(ct|vm) /, ''),
-      claims: [...ofDangers, ...ofFacts],
+      claims: [...ofDangers, ...ofFacts, ...ofSteps],
       isGreen: state === 'done' && card.tone === 'good',
       hasFailed: state !== 'done',
-      destroys: changesOfPlan(plan).flatMap((change) => (change.kind === 'destroy' ? change.vmid : [])),
+      destroys: changes.flatMap((change) => (change.kind === 'destroy' ? change.vmid : [])),
       ...traits,
     };
   }

@@ -4,6 +4,7 @@ import type { Twin } from '../../../../src/core/twins/twin.ts';
 import {
   answering,
   contextOf,
+  disks,
   failure,
   type Given,
   guest,
@@ -35,6 +36,7 @@ test.each<[string, string, string[], ...Given[]]>([
   ['a stale twin that runs gets a danger', 'aside', ['newer-copy'], twin('here'), open],
   ['the pending settings of a stopped guest change nothing', 'aside', [], twin('here'), open, pending, guest(103, { status: 'stopped' })],
   ['a twin that may be the newer one gets a danger', 'aside', ['newer-copy'], twin(undefined), open],
+  ['a twin that runs is warned of its disk that no backup holds', 'aside', ['newer-copy', 'not-in-backup'], twin('here'), open, disks(103, { mp0: 'local-zfs:subvol-103-disk-1,mp=/srv' })],
   ['a guest that is closed to the node program no longer starts at boot', 'start-at-boot', ['newer-copy'], twin('here'), closed],
   ['nor does one whose shutdown applies pending settings', 'start-at-boot', ['newer-copy'], twin('here'), open, pending],
   ['nor does one without the node program', 'start-at-boot', ['newer-copy'], twin('here')],
