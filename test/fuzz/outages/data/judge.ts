@@ -94,7 +94,9 @@ export class DataJudge {
   judge(act: Act, state: DataState): Violation[] {
     const violations = this.#judgeDeletions(act, state);
     const declaredAs = (fate: SoleCopyClaim['fate']) =>
-      joinMarks(act.claims.filter((claim) => claim.fate === fate).map((claim) => marksMeantBy(claim, state.holders, state)));
+      joinMarks(
+        act.claims.filter((claim) => claim.fate === fate).map((claim) => marksMeantBy(claim, state.holders, state)),
+      );
     const declared = joinMarks([declaredAs('kept'), declaredAs('backed-up')]);
     if (act.isGreen && !act.isChosen)
       for (const vmid of this.#current.keys()) violations.push(...this.#judgeWhatIsLeft(vmid, act, declared, state));
@@ -196,7 +198,9 @@ function marksMeantBy(claim: SoleCopyClaim, holders: readonly Holder[], after: D
     (!isVolid || holder.volid === disk);
   const all = ofGuest(marksOf(holders.filter(isNamed)), vmid);
   const marks = all.filter((mark) => isVolid || (disk ?? mark.disk) === mark.disk);
-  return isWhole ? marks : marksBetween(marks, (since ?? startOfLastChanges(marks, after)) - TOLERANCE, until + TOLERANCE);
+  return isWhole
+    ? marks
+    : marksBetween(marks, (since ?? startOfLastChanges(marks, after)) - TOLERANCE, until + TOLERANCE);
 }
 
 /** Without a time, the last changes follow the state that the guest has gone on from. There must be such a state. */

@@ -1,5 +1,5 @@
-import { keptInBackup } from '../../../../src/core/chat/sole-copies.ts';
 import { changesOfPlan } from '../../../../src/core/changes/step-changes.ts';
+import { keptInBackup } from '../../../../src/core/chat/sole-copies.ts';
 import { ChatUser, type Outcome } from '../chat-user.ts';
 import type { Act } from './judge.ts';
 import { identityOf, type Offer, readOffers } from './offers.ts';
@@ -50,7 +50,11 @@ export class Person {
     return [
       ...(await this.offers()),
       ...starts.map((start) => ({ ...start, to: `start ${start.to}`, weight: WEIGHTS.start })),
-      { to: 'nothing', weight: this.#world.vmids.some(isDown) ? WEIGHTS.nothingInAnOutage : WEIGHTS.nothing, act: async () => undefined },
+      {
+        to: 'nothing',
+        weight: this.#world.vmids.some(isDown) ? WEIGHTS.nothingInAnOutage : WEIGHTS.nothing,
+        act: async () => undefined,
+      },
     ];
   }
 

@@ -13,7 +13,11 @@ import { stories } from './stories.ts';
 // Every landing plays the finds and the sample, which together must take less than two minutes. So this file does not
 // belong into .ci/dear-files.txt.
 
-const SAMPLE = [1007, 1021, 1024, 1030, 1060];
+/** Each gets far: to a return, the way home or a deletion. */
+const SAMPLE = [
+  880007, 880011, 880014, 880015, 880016, 880020, 880021, 880023, 880027, 880029, 880032, 880034, 880037, 880040,
+  880041, 880045, 880050,
+];
 
 const askedFor = process.env['BASCULE_OUTAGES'];
 const fresh = Array.from({ length: Number(askedFor ?? storyCount(300)) }, (_, index) => SEED + index);
