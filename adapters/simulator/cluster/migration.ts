@@ -127,12 +127,21 @@ function replicate(
   return volumes;
 }
 
+type DiskSetting = { readonly config: SimulatedGuest['config']; readonly key: string; readonly line: string };
+
+/** These are read before the first disk moves, since its new name may be the old one of another. */
+const diskSettingsOf = (guest: SimulatedGuest): DiskSetting[] =>
+  [guest, ...guest.snapshots].flatMap(({ config }) =>
+    Object.entries(config).flatMap(([key, line]) => (DISK_KEY.test(key) ? { config, key, line: String(line) } : [])),
+  );
+
 /** A disk whose name is taken on the target gets the next free name; the existing disk keeps its own. */
 function moveVolume(
   world: World,
   guest: SimulatedGuest,
   volid: string,
   target: string,
+  settings: readonly DiskSetting[],
   log: (line: string) => void,
 ): void {
   const volume = world.volumes.find((candidate) => candidate.volid === volid && candidate.node === guest.node);
@@ -143,9 +152,8 @@ function moveVolume(
   for (let number = 0; isTaken(name); number++) name = volid.replace(/-(disk-\d+|cloudinit)/, `-disk-${number}`);
   world.data.flush(guest);
   Object.assign(volume, { node: target, volid: name });
-  for (const { config } of [guest, ...guest.snapshots])
-    for (const key of Object.keys(config))
-      if (DISK_KEY.test(key)) config[key] = String(config[key]).replace(volid, name);
+  for (const { config, key, line } of settings)
+    if (line.split(',')[0] === volid) config[key] = line.replace(volid, name);
   log(`successfully imported '${name}'`);
   log(`volume '${volid}' is '${name}' on the target`);
 }
@@ -191,7 +199,9 @@ export async function migrateGuest(
     const others = otherLocalVolumes(world, guest, target);
     const job = replicationJobTo(world, guest, target);
     const sent = job ? replicate(world, guest, job, log) : [];
-    for (const volid of [...local, ...others]) if (!sent.includes(volid)) moveVolume(world, guest, volid, target, log);
+    const settings = diskSettingsOf(guest);
+    for (const volid of [...local, ...others])
+      if (!sent.includes(volid)) moveVolume(world, guest, volid, target, settings, log);
     // QEMU mirrors only the current data of a running VM, and the old volumes are destroyed with their snapshots.
     // `onDisk` stands for all disks of a guest, so they stay if any disk was sent.
     if (guest.kind === 'qemu' && wasRunning && local.length > 0 && sent.length === 0) delete guest.onDisk;
