@@ -58,4 +58,18 @@ export const FINDS: readonly Find[] = [
       ['she acts', 'button shutdown 101 in off'],
     ],
   },
+  {
+    fault: 'a guest went back to kept disks without a word about the disk that they lack',
+    site: { is: 'a cluster', guests: [{ dataDisk: 'left out' }] },
+    steps: [
+      ['a disk is added', '101 in off'],
+      ['a node is lost', 'pve1'],
+      ['she acts', 'button ct recover 101 in off'],
+      ['she acts', 'start 101 in off'],
+      ['a node boots', 'pve1'],
+      ['she acts', 'type ct recover 101'],
+      ['she moves a guest', '101 in off'],
+      ['she acts', 'type ct recover 101'],
+    ],
+  },
 ];

@@ -28,6 +28,8 @@ export class Person {
   readonly #world: DataWorld;
   readonly #user: ChatUser;
   readonly #tried = new Set<string>();
+  /** The twins that she has chosen. A card that then offers to try again does not choose for her. */
+  readonly #chosen = new Set<string>();
 
   constructor(world: DataWorld) {
     this.#world = world;
@@ -98,6 +100,8 @@ export class Person {
     const ofDangers = plan.risks.flatMap(({ claims = [] }) => claims);
     const ofFacts = plan.observations.flatMap(({ claims = [] }) => claims).filter((one) => one.kind === 'sole-copy');
     const changes = changesOfPlan(plan);
+    const deed = `${command} ${plan.target.id} in ${plan.cluster}`;
+    if (traits.isChosen) this.#chosen.add(deed);
     // A plan that makes a backup has that as a step, and no danger for it.
     const ofSteps = changes.flatMap((change) => (change.kind === 'back-up' ? keptInBackup({ vmid: change.vmid }) : []));
     return {
@@ -107,6 +111,7 @@ export class Person {
       hasFailed: state !== 'done',
       destroys: changes.flatMap((change) => (change.kind === 'destroy' ? change.vmid : [])),
       ...traits,
+      isChosen: traits.isChosen || (command.endsWith('start') && this.#chosen.has(deed)),
     };
   }
 }
