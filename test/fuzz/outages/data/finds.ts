@@ -72,4 +72,15 @@ export const FINDS: readonly Find[] = [
       ['she acts', 'type ct recover 101'],
     ],
   },
+  {
+    fault: 'the plan that deletes two old disks of a VM named only the first',
+    site: { is: 'a host and its spare', guests: [{ isVm: true, dataDisk: 'in backups' }] },
+    steps: [
+      ['a standby copy starts', '101 in off'],
+      ['she acts', 'button shutdown 101 in off'],
+      ['she moves a guest', '101 in spare'],
+      ['she acts', 'button restore 101 in off'],
+      ['she acts', 'button disk remove 101 in off'],
+    ],
+  },
 ];
