@@ -96,7 +96,7 @@ describe('in one cluster', () => {
     ['reboot tag:frnt', /No guest with tag:frnt.*did you mean tag:front/s],
     ['reboot pool:nothing', /one of these pools: .*staging\/eu/],
     ['reboot web1 wbe2', /Did you mean.*reboot vmid:web1,web2/s],
-    ['reboot web1, maybe', /closest command.*reboot vmid:web1$/s],
+    ['reboot web1, maybe', /closest command.*reboot vmid:web1$/ms],
     ['reboot web1 tag:db', /one list with commas/],
     ['resize tag:shop swap:1G', /vm resize .* no option swap:/],
     ['set tag:front address:10.1.0.9', /cannot share address:10.1.0.9/],
