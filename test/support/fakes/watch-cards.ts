@@ -12,7 +12,7 @@ import { brokenRules, type ShapeRule } from '../oracles/card-shape.ts';
 /** Sees each card that a bot of this process posts or answers with, while its parts still say what they stand for. */
 
 export interface MisshapenCard {
-  /** An example is `alert node-lost` or `command node return`. */
+  /** An example is `alert node-lost`, `command node return` or `notice key-drift`. */
   readonly kind: string;
   readonly rule: ShapeRule;
   readonly text: string;
@@ -81,11 +81,12 @@ SqlStore.prototype.createRequest = function (request) {
 const { show } = Outbox.prototype;
 
 Outbox.prototype.show = function (key, place, card, reply) {
-  const [family = '', id = ''] = key.split('/');
+  const [family = '', id = '', topic = ''] = key.split('/');
   // What an earlier release has stored is drawn whole, in the shape that it had.
   const isOfEarlierRelease = ['card', 'incident'].includes(family) && !kindsById.has(id);
   const isPlan = card.decision?.stage === 'waiting';
-  if (!isOfEarlierRelease) check(card, kindsById.get(id) ?? family, isPlan ? dangersById.get(id) : undefined);
+  const kind = family === 'notice' ? `notice ${topic}` : (kindsById.get(id) ?? family);
+  if (!isOfEarlierRelease) check(card, kind, isPlan ? dangersById.get(id) : undefined);
   return show.call(this, key, place, card, reply);
 };
 
