@@ -1,8 +1,9 @@
 import { type Incident, withoutAges } from '../../core/alerts/incident.ts';
 import { MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
-import type { Card, CardText } from '../../core/chat/card.ts';
+import type { Card, CardText, CommandOffer } from '../../core/chat/card.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { countOf, formatDuration } from '../../core/text/format.ts';
+import { isKeepOffOrder } from '../../core/text/parts.ts';
 import { sharedTitle, silentClusters } from '../across-clusters/shared-card.ts';
 import { incidentOffers } from '../cards/buttons.ts';
 import { incidentCard } from '../cards/card.ts';
@@ -68,6 +69,12 @@ export function findAskedOffer(
   // A check may withdraw a button as soon as its request begins, or move the button on to other guests.
   const judge = incident.kind === 'ha-may-not-start' ? undefined : offerChecks?.judgeFor(incident.cluster, incident.id);
   const offers = [judge, undefined].flatMap((one) => incidentOffers(incident, { ...scene, requests: [] }, known, one));
+  // A recovery of all guests also does the work of each guest's own button, so the very same command counts first.
+  const asTyped = requests.map(({ replaces: _, ...request }) => request);
+  return firstAsked(offers, asTyped) ?? firstAsked(offers, requests);
+}
+
+function firstAsked(offers: readonly CommandOffer[], requests: readonly RequestAtWork[]): AskedOffer | undefined {
   for (const { label, ...offer } of offers) {
     // The form of the button has filled in the empty options, and a request may have left out some of its guests.
     const ways = [offer, ...(offer.parts ?? [])].map((way) => ({
@@ -94,7 +101,7 @@ export function reminderCard(
   scene: AlertCardContext,
   asked?: AskedOffer,
 ): Card {
-  const { title: ownTitle, tone } = incidentCard(withoutAges(incident), scene);
+  const { title: ownTitle, tone, lines = [] } = incidentCard(withoutAges(incident), scene);
   const title = sharedTitle(ownTitle, incident, alerts);
   const detailsLine = cardText`Details: ${linkToAlert(incident.id)}`;
   if (incident.state === 'resolved') {
@@ -105,6 +112,9 @@ export function reminderCard(
   if (incident.acknowledged) {
     return { title, tone, lines: [`Acknowledged by ${scene.nameOf(incident.acknowledged.by)}`, detailsLine] };
   }
+  // Whoever is woken by this card may go and switch the node on. A lost host's card begins with how it may be started.
+  const isLostHost = incident.kind === 'cluster-blind' && Boolean(scene.spareRecoveries?.length);
+  const order = (isLostHost ? lines : lines.filter(isKeepOffOrder)).slice(0, 1);
   const left = remindersLeft(incident, alerts);
   const outlook = left > 0 ? `${countOf(left, 'more reminder')} will follow.` : 'This is the last reminder.';
   // On a shared card, an alert that nobody was reminded of may be the last one open.
@@ -112,6 +122,6 @@ export function reminderCard(
   return {
     title: `STILL OPEN${after}: ${title}`,
     tone,
-    lines: [describeAnswer(asked, scene), outlook, detailsLine],
+    lines: [...order, describeAnswer(asked, scene), outlook, detailsLine],
   };
 }

@@ -1,10 +1,13 @@
 import { expect, test } from 'vitest';
+import { worded } from '../../../../src/core/alerts/advice.ts';
 import type { Incident } from '../../../../src/core/alerts/incident.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
+import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { NODE_UNREACHABLE } from '../../../../src/core/text/common-words.ts';
-import { isReminderDue } from '../../../../src/incidents/notifying/reminders.ts';
+import { incidentOffers } from '../../../../src/incidents/cards/buttons.ts';
+import { findAskedOffer, isReminderDue, reminderCard } from '../../../../src/incidents/notifying/reminders.ts';
 import { OPS } from '../../../support/fakes/bot-world.ts';
-import { failover, T } from '../failover/failover-samples.ts';
+import { cardContext, failover, moved, news, of, T, unreachable } from '../failover/failover-samples.ts';
 import { HOUR, MINUTE, open, openQuiet } from '../news-world.ts';
 import { openStorageAlerting } from '../storage-alerting.ts';
 
@@ -79,3 +82,40 @@ test('where only criticals go, a node that is lost a minute after it fell silent
   const calls = world.slack.messages('C000CRIT').map((one) => world.slack.visibleText(one));
   expect(calls.filter((text) => text.includes('STILL OPEN'))).toHaveLength(1);
 });
+
+const silence = of({
+  ...news({ kind: 'cluster-blind', phase: 'opens', incident: 'blind' }),
+  ...worded('NO ANSWER', ['Its guests may be down.'], { id: 'reach-cluster', says: 'check the power.', needs: [] }),
+});
+const ON_SPARE = { spareRecoveries: [{ request: 'r1', nodes: ['virt1'] }] };
+
+test.each<[string, Incident, object, RegExp]>([
+  ['a node that must stay off', failover, {}, /^Do not start or reconnect ovh2/],
+  ['a node that may return', of(unreachable), {}, /^Nobody has acknowledged/],
+  [
+    'a lost host whose guests run on a spare',
+    silence,
+    ON_SPARE,
+    /^Start virt1 only with the guests’ network unplugged/,
+  ],
+  ['any other silent cluster', silence, {}, /^Nobody has acknowledged/],
+])('the reminder about %s begins with the order that saves data, if there is one', (_, alert, scene, words) => {
+  const { lines = [] } = reminderCard(alert, [alert], { ...cardContext, ...scene });
+  expect(cardTextAsString(lines[0] ?? '')).toMatch(words);
+});
+
+test.each(['Start 103 on ovh4', 'Start guests of ovh2 elsewhere'])(
+  'a reminder names the button that was pressed, although each request recovers 103: %s',
+  (label) => {
+    const stillDown = [117, 118].map((vmid) => ({ vmid, type: 'lxc' as const }));
+    const missingDisks = { on: 'ovh3', from: 'ovh2', copies: [{ node: 'ovh4', job: '103-0' }] };
+    const alert = of(
+      news({ startedAt: T, facts: { stillDown, state: 'fenced', fencedAt: T + 120 } }),
+      moved(103, 'robotoff', T, { endedAt: undefined, facts: { missingDisks } }),
+    );
+    const { command, options } = incidentOffers(alert, cardContext, () => true).find((one) => one.label === label)!;
+    const plan = { guests: [{ vmid: 103 }], target: {} };
+    const request = { command, options, plan, replaces: ['recover', 'ct recover', 'vm recover'] };
+    expect(findAskedOffer({ known: () => true }, alert, cardContext, [request as never])?.label).toBe(label);
+  },
+);
