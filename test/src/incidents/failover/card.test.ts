@@ -174,3 +174,22 @@ test('the guests of a node that was only unreachable are not said to have been d
   expect(linesAfter(stillDown)).toContain('Was unreachable, but may have kept running, not managed by HA: 117 wiki');
   expect(linesAfter({ ...stillDown, fencedAt: T })).toContain('Was down, not managed by HA: 117 wiki');
 });
+
+test.each([
+  [
+    'others are down too',
+    [117, 118],
+    'Failover from ovh2: 3 guests DOWN',
+    ['These are down: 103 robotoff, 117 app, 118 app'],
+  ],
+  ['it is the only one', [], 'Failover from ovh2: 103 robotoff DOWN', []],
+])('a guest without its disks is in the list that the title counts, where %s', (_, vmids, title, rows) => {
+  const stillDown = vmids.map((vmid) => ({ vmid, name: 'app' }));
+  const facts = { missingDisks: { on: 'ovh3', from: 'ovh2', copies: [] } };
+  const alert = of(
+    news({ startedAt: T, facts: { stillDown } }),
+    moved(103, 'robotoff', T, { endedAt: undefined, facts }),
+  );
+  const card = drawnCard(alert, cardContext);
+  expect([card.title, card.lines?.map(cardTextAsString).filter((line) => / down/.test(line))]).toEqual([title, rows]);
+});
