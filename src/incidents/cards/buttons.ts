@@ -199,11 +199,14 @@ function replicationOffers(open: readonly News[]): readonly CommandOffer[] {
     const command = `replication ${verb.toLowerCase()}`;
     // Proxmox runs each job again by itself, and buttons for three of many would not be the next step.
     const isOneOfMany = verb === 'Run' && idleJobs.length > MAX_BUTTONS;
+    // Where the cause is unknown, the step is to look.
+    const isStep = !isOneOfMany && advice !== 'read-log' && advice !== 'check-pool';
     return {
       label: `${verb} replication ${job}`,
       command,
       options: { job },
-      ...(isOneOfMany ? { isInDetails: true } : { style: 'primary' }),
+      ...(isOneOfMany && { isInDetails: true }),
+      ...(isStep && { style: 'primary' }),
     };
   });
 }

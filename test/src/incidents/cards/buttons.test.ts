@@ -37,3 +37,14 @@ test('guests that lack a replica on the same node share a button', () => {
     ['Replicate 102', { vmid: '102', target: 'pve1' }],
   ]);
 });
+
+test.each([
+  ['free-space', 'primary'],
+  ['read-log', undefined],
+  ['check-pool', undefined],
+])('where the step after a failed replication is %s, the style of its button is %s', (id, style) => {
+  const advice = { id, says: 'do that.', needs: [] };
+  const alert = of(news({ kind: 'replication-failed', incident: 'replication/103-0', jobId: '103-0', advice }));
+  const buttons = incidentOffers(alert, cardContext, (name) => name === 'replication run');
+  expect(buttons.map((button) => [button.isInDetails, button.style])).toEqual([[undefined, style]]);
+});
