@@ -8,6 +8,7 @@ import { guestsNotMovedBack } from '../../../src/core/operations/node/power.ts';
 import { wasLeftAlone } from '../../../src/core/plans/own-work.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
+import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { type GuestOutcome, outcomeRows } from '../../../src/core/text/outcome-rows.ts';
@@ -193,12 +194,22 @@ export function returnResult(plan: Plan<ReturnIntent>, run: RunRecord): CardWith
   };
 }
 
-/** Freeing space is never the step while old disks are there: they may be what fills it. */
+/** A guest that is down comes first. Freeing space is never the step while old disks are there: they may be what fills it. */
 function nextAfterReturn(node: string, { kept, stays }: ReturnType<typeof sortFacts>) {
   const waiting = stays.find(({ goesBack }) => goesBack)?.guest;
   if (waiting) {
     const { says, command } = goBackAdvice({ ...waiting, node });
     return { says: cardText`Next: ${says}`, offers: [command] };
+  }
+  const stranded = stays.find(({ isStranded }) => isStranded)?.guest;
+  if (stranded) {
+    const { type, vmid } = stranded;
+    const [command, options] = [`${GUEST_NOUN[type]} recover`, { vmid: String(vmid) }];
+    const offer: CommandOffer = { label: `Start ${vmid} where its disks are`, style: 'primary', command, options };
+    return {
+      says: cardText`Next: start ${vmid} where its disks are: ${commandText(command, options)}`,
+      offers: [offer],
+    };
   }
   if (kept[0]) {
     const { alert } = kept[0];

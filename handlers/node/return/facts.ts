@@ -30,6 +30,8 @@ export interface Stay {
   readonly isDown: boolean;
   /** It has never run on its restored disks, so its old ones are the next step. */
   readonly goesBack?: true;
+  /** HA has moved it to a node that lacks its disks, so its recovery is the next step. */
+  readonly isStranded?: true;
 }
 
 export interface OldDisksOfGuest {
@@ -54,7 +56,12 @@ export const standing = (label: string, value: string): ReturnFact => ({
 export const HIDDEN_GUESTS_STAY = standing(HIDDEN_GUESTS_LABEL, 'are not returned. Ask somebody who sees all guests');
 
 /** `why` is the whole reason, with the ways on. */
-export const staying = (guest: Guest, cause: string, why: string, more: Pick<Stay, 'goesBack'> = {}): ReturnFact => ({
+export const staying = (
+  guest: Guest,
+  cause: string,
+  why: string,
+  more: Pick<Stay, 'goesBack' | 'isStranded'> = {},
+): ReturnFact => ({
   ...standing(nameGuests([guest]), why),
   stay: { guest: namedGuest(guest), on: guest.node, cause, isDown: guest.status === 'stopped', ...more },
 });

@@ -78,6 +78,7 @@ const kept = (more: Partial<OldDisksOfGuest> = {}): ReturnFact => ({
 const OTHER = { ...GUEST, vmid: 104, name: 'db' };
 const noRoom = staying(OTHER, lacksRoom('ovh2'), 'figures. Next: free space on ovh2');
 const neverRan = staying({ ...OTHER, status: 'stopped' }, 'Newer.', 'figures', { goesBack: true });
+const stranded = staying({ ...OTHER, status: 'stopped' }, 'HA gave up.', 'figures', { isStranded: true });
 const withFacts = (...observations: ReturnFact[]) =>
   ({ ...planOf({}), guests: [{ ...GUEST, actions: [] }], observations }) as unknown as Plan<ReturnIntent>;
 
@@ -94,6 +95,7 @@ test.each<[string, ReturnFact[], RegExp]>([
 // biome-ignore format: this is a table
 test.each<[string, ReturnFact[], RegExp, string[]]>([
   ['a guest has not run since its restore', [kept(), neverRan], /104 db stays down.*Next: start 104 from its old disks/s, ['primary']],
+  ['HA has left a guest without its disks', [kept(), stranded], /Next: start 104 where its disks are: \S+ recover vmid:104$/, ['primary']],
   ['old disks may be what fills the storage', [kept(), noRoom], /^(?!.*free space).*Next: decide about those disks in alert xt5me/s, []],
   ['a guest stays for another reason', [noRoom], /Next: .*node return/, []],
 ])('the one next step after a return where %s', (_, facts, words, styles) => {
