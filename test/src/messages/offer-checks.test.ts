@@ -3,6 +3,7 @@ import { nextStep } from '../../../src/core/alerts/advice.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Log } from '../../../src/core/log.ts';
 import { cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
+import { withLinesFolded } from '../../../src/core/text/folded.ts';
 import { OfferChecks, withoutRefusedOffers } from '../../../src/messages/offer-checks.ts';
 import { commandNamed } from '../../support/commands/call-command.ts';
 
@@ -96,4 +97,17 @@ test('a sentence that leads up to a refused command stays whole', () => {
   expect(lines.map(cardTextAsString)).toEqual([
     'Next: repair it, then ct start 103 (not possible now: The guest is locked)',
   ]);
+});
+
+test('a side remark whose command would be refused goes to Details with the reason, and the step stays', async () => {
+  const { checks } = checksWith(async () => fail('conflict', locked));
+  const remark = cardText`To start it: ${commandText(offer.command, offer.options)}`;
+  const wait = nextStep({ id: 'wait', says: 'wait for HA.', needs: [] });
+  const draw = () =>
+    withoutRefusedOffers({ ...card, lines: [wait, remark], details: [] }, checks.judgeFor('off', 'a1'));
+  draw();
+  await checks.settled();
+  const { lines, details } = withLinesFolded(draw());
+  expect(lines.map(cardTextAsString)).toEqual(['Next: wait for HA.']);
+  expect(details.map(cardTextAsString)).toEqual(['To start it: ct start 103 (not possible now: The guest is locked)']);
 });

@@ -37,6 +37,7 @@ test('a host that boots beside its spare is paged at once, and the button sets i
 
   expect([world.guest('prod', 101)?.running === true, world.guest('spare', 101)?.running]).toEqual([false, true]);
   expect(await openTwinAlerts(world)).toEqual([]);
+  await world.person('alice').reads('Resolved: two running copies of');
   const back = await world.types('recover 101 target:virt1 cluster:prod');
   expect(back.text).toContain('starts at boot, and would then run TWICE');
   await world.carriesOut(back);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { JudgedKeptDisks } from '../../../../../src/core/old-disks/read.ts';
 import { cardTextAsString } from '../../../../../src/core/text/card-text.ts';
-import { blocksIn, withLinesFolded } from '../../../../../src/core/text/folded.ts';
+import { blocksIn, rootLinesOfStep, withLinesFolded } from '../../../../../src/core/text/folded.ts';
 import { bodyOf } from '../../../../../src/incidents/news-text.ts';
 import {
   keptDisksTrouble,
@@ -100,4 +100,12 @@ test.each([
   expect(blocks.map(({ says }) => says.match(/pvesm free \S+/g))).toEqual(
     [101, 102].map((vmid) => [`pvesm free local-zfs:subvol-${vmid}-disk-0`]),
   );
+});
+
+test.each([
+  ['all that delete, as one block', 'deleting', [], [2]],
+  ['none that delete', 'the start of a guest', [NEVER_RAN], []],
+])('of root’s lines, a pager and a read-only bot get %s, where the next step is %s', (_, __, more, counts) => {
+  const trouble = keptDisksTrouble('ovh2', [ofGuest(101, 6), ofGuest(102, 6), ...more], SCENE);
+  expect(rootLinesOfStep(bodyOf(trouble)).map((block) => block.match(/pvesm free/g)?.length)).toEqual(counts);
 });
