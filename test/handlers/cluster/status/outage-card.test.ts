@@ -66,7 +66,7 @@ const outcomesIn = (state: 'bad' | 'unknown'): ShownOutcome[] =>
     alert: '4r9kr',
   }));
 
-function statusBeside(more: Partial<AlertReader> = {}) {
+function statusBeside(more: Partial<AlertReader> = {}, site = world()) {
   const alerts: AlertReader = {
     ...noAlerts,
     list: async () => OPEN,
@@ -74,7 +74,7 @@ function statusBeside(more: Partial<AlertReader> = {}) {
     outcomes: async () => outcomesIn('bad'),
     ...more,
   };
-  return summaryOf('cluster status', {}, world(), { alerts });
+  return summaryOf('cluster status', {}, site, { alerts });
 }
 
 test('in an outage, status names the node, the guests that are down and the alert, and folds what follows', async () => {
@@ -100,4 +100,19 @@ test('a node that is off in its maintenance window is no outage', async () => {
   const window = { source: 'silence', node: 'ovh1', reason: 'new fans', since: NOW, until: NOW + 3_600_000 } as const;
   const card = await statusBeside({ exceptions: async () => [window], outcomes: async () => [] });
   expect([card.title, card.tone]).toEqual([expect.stringContaining('3 of 4 nodes up'), 'warning']);
+});
+
+// biome-ignore format: this is a table
+test.each<[string, Partial<News>, string[]]>([
+  ['HA’s error', { kind: 'service-error', guest: { vmid: 103 } }, ['Replication FAILED: 103-0']],
+  ['the failing job', { kind: 'replication-failed', jobId: '103-0' }, ['HA ct:103']],
+  ['another job', { kind: 'replication-failed', jobId: '104-0' }, ['HA ct:103', 'Replication FAILED: 103-0']],
+])('beside an alert about %s, status has its own words only for the rest', async (_, said, own) => {
+  const site = fourNodes();
+  site.services = [{ sid: 'ct:103', node: 'ovh1', crmState: 'error', state: 'error' }];
+  site.states = [{ ...site.states[0]!, id: '103-0', failCount: 3, error: 'No route to host' }];
+  const alert = alertOf('a1', { kind: 'service-error', severity: 'error', incident: 'one', text: 'The alert', ...said });
+  const { lines = [], tone } = await statusBeside({ list: async () => [alert], outcomes: async () => [] }, site);
+  const found = lines.map(cardTextAsString).flatMap((line) => /^HA ct:103|^Replication FAILED: 103-0/.exec(line) ?? []);
+  expect([tone, found]).toEqual(['warning', own]);
 });
