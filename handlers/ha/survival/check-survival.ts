@@ -190,6 +190,7 @@ function offersToReplicate({ vmid }: GuestDetail, { to, wouldNotStart, fails }: 
   // One more replica helps where it is the first, or the last that is missing.
   const helps = wouldNotStart.length === 1 || wouldNotStart.length === to.length;
   if (!target || !helps || fails?.kind !== 'disk' || fails.next) return [];
-  const options = { vmid: String(vmid), target };
-  return [{ label: `Replicate ${vmid}`, style: 'primary', command: 'replication add', options }];
+  const offer = { label: `Replicate ${vmid}`, command: 'replication add', options: { vmid: String(vmid), target } };
+  // Where another node fits, the alert's step is to keep HA to that one, and this is only a second way.
+  return [wouldNotStart.length === to.length ? { ...offer, style: 'primary' } : offer];
 }

@@ -172,3 +172,11 @@ test('a deleted replica counts as sent again by the next sync, without another l
     'starts',
   );
 });
+
+test.each<[string, string | undefined, ...Given[]]>([
+  ['no node has a replica', 'primary', strict, noJob],
+  ['the step is to keep HA to the node that has one', undefined, ruled(103, { ovh1: 2, ovh2: 1, ovh3: 1 }, true)],
+])('where %s, the style of the button that replicates is %s', async (_, style, ...given) => {
+  const { verdicts } = await check(site(...given));
+  expect(verdicts[103]?.offers?.map((offer) => offer.style)).toEqual([style]);
+});
