@@ -152,7 +152,7 @@ export function adviceToReachDisks(guest: GuestName, missing: MissingDisksFact, 
     copies.length > 0 ? [cardText`Do not remove or renew replication ${jobs}: that deletes the copy.`] : [];
   const where = missing.from ? `only on ${from}` : 'not in the copy';
   if (!fromIsUp) further.push(`What changed after the last replication is ${where}.`);
-  const aim = fromIsUp ? `give it back to ${from}, which is up` : `start it from the copy on ${target}`;
+  const aim = fromIsUp ? `give ${guest.vmid} back to ${from}, which is up` : `start it from the copy on ${target}`;
   return {
     id: fromIsUp ? 'give-back-to-disks' : 'start-from-copy',
     says: cardText`${aim}: ${recover}`,

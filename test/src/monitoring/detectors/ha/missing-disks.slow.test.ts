@@ -61,7 +61,7 @@ test.each([
   line.service('ct:103', { node: 'ovh3' }).until(70).task('vzstart', 'ovh3', 103, 'root@pam', NO_DATASET);
   const { text } = lastOf(inError(line.until(at)).until(200), 'ha/ct:103')!;
   expect(text).toContain('no disks on ovh3. ovh1 has a copy (103-0), and ovh2 has the disks themselves.');
-  expect(text).toContain('Next: give it back to ovh2, which is up: {root}ct recover vmid:103 target:ovh2');
+  expect(text).toContain('Next: give 103 back to ovh2, which is up: {root}ct recover vmid:103 target:ovh2');
 });
 
 test('no other node is said to have a disk that an updated node misses on a shared storage', () => {
