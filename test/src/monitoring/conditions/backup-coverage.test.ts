@@ -20,3 +20,24 @@ test.each([
   cluster.sees('/cluster/tasks', [{ upid, status, endtime: DESTROYED_AT + 5 }]);
   expect(lastBackupTime(cluster.watch.memory, 201)).toBe(expected);
 });
+
+const taskOf = (type: string, start: number) => ({
+  upid: `UPID:ovh1:00000001:00000001:${start.toString(16).toUpperCase()}:${type}:201:root@pam:`,
+  status: 'OK',
+  endtime: start + 5,
+});
+
+test.each([
+  ['has its backup again after a restore', 'qmrestore', 600, 'web', NOW],
+  ['inherits none that bears another name', 'qmrestore', 600, 'db', undefined],
+  ['inherits none if it was created anew', 'qmcreate', 600, 'web', undefined],
+  ['inherits none through a restore before that', 'qmrestore', -600, 'web', undefined],
+])('the successor of a destroyed guest %s', (_name, type, later, notes, expected) => {
+  const cluster = new PolledCluster().lists([{ name: 'web' }]).sees('/cluster/backup', [nightlyJobOf('201')]);
+  cluster.waits(2 * HOUR);
+  cluster.sees('/cluster/tasks', [taskOf('qmdestroy', DESTROYED_AT), taskOf(type, DESTROYED_AT + later)]);
+  cluster.sees('/nodes/ovh1/storage/nas/content?content=backup', [
+    { volid: `nas:backup/201/${NOW}`, vmid: 201, ctime: NOW, notes },
+  ]);
+  expect(lastBackupTime(cluster.watch.memory, 201)).toBe(expected);
+});
