@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
-import { planSetAside } from '../../../../handlers/guest/set-aside/plan.ts';
+import { planSetAside, type SetAsideRequest } from '../../../../handlers/guest/set-aside/plan.ts';
 import type { Twin } from '../../../../src/core/twins/twin.ts';
 import {
+  all,
   answering,
   contextOf,
   disks,
@@ -13,6 +14,7 @@ import {
   ssh,
   world,
 } from '../../../support/commands/scenario.ts';
+import { PBS } from './sample-routes.ts';
 
 const twin = (stale: Twin['stale'], more: Partial<Twin> = {}) =>
   answering({
@@ -26,10 +28,11 @@ const closed = ssh({ lostGuest, dryRun: async () => failure('forbidden') });
 
 const pending = world({ settings: { 103: { memory: { now: '512', next: '1024' } } } });
 
-async function planned(...given: Given[]) {
+async function plannedFor(wanted: SetAsideRequest, ...given: Given[]) {
   const context = contextOf(scenarioWith(guest(103, { onboot: true }), ...given));
-  return planSetAside(await context.reader.findGuest('103'), {}, context as never);
+  return planSetAside(await context.reader.findGuest('103'), wanted, context as never);
 }
+const planned = (...given: Given[]) => plannedFor({}, ...given);
 
 // biome-ignore format: this is a table
 test.each<[string, string, string[], ...Given[]]>([
@@ -69,4 +72,47 @@ test('the record of a guest that is set aside on purpose does not let it go home
   const calls = (await planned(twin('here'), open)).steps.map(({ call }) => call);
   const records = calls.flatMap((call) => (call as { value?: { mayGoHome?: boolean } }).value?.mayGoHome ?? []);
   expect(new Set(records)).toEqual(new Set([false]));
+});
+
+const SHARED_PLACE = { ...PBS, id: 'backups' };
+/** A spare that reads the storage `backups`, and has nothing against the guest. */
+const spare = all(
+  world({ settings: { 103: { rootfs: { now: 'local-zfs:subvol-103-disk-0,size=8G' }, unprivileged: { now: '1' } } } }),
+  answering({ backupStorages: async () => [SHARED_PLACE] }),
+  inContext(({ clusters }) => {
+    const empty = contextOf(scenarioWith(world({ guests: [] }))).everything;
+    const reader = {
+      ...empty,
+      name: 'spare',
+      backupStorages: async () => [SHARED_PLACE],
+      permissions: async () => new Map(),
+    };
+    return { clusters: [...clusters, { name: 'spare', reader } as never] };
+  }),
+);
+const underHa = (requested: string) =>
+  world({ services: [{ sid: 'ct:103', node: 'ovh2', state: 'started', crmState: 'started', requested }] });
+const MOVE = { backup: true };
+const APPROVED = inContext(() => ({ previous: { intent: { until: 7, onward: { cluster: 'earlier' } } } as never }));
+const LEFT_OUT = disks(103, { rootfs: 'local-zfs:subvol-103-disk-0', mp0: 'local-zfs:subvol-103-disk-1,mp=/srv' });
+
+// biome-ignore format: this is a table
+test.each<[string, SetAsideRequest, Given[], object]>([
+  ['starts it again after a failure, if its twin is stopped', {}, [twin(undefined, { state: 'stopped' })], { shutdown: { undo: [{}] } }],
+  ['does not start it again beside a twin that runs', {}, [twin('here')], { shutdown: expect.not.objectContaining({ undo: expect.anything() }) }],
+  ['gives the shutdown the time that was typed', { timeout: 7 }, [twin('here')], { shutdown: { call: { params: { timeout: 7 } } } }],
+  ['disables it in HA', {}, [twin('here'), underHa('started')], { disable: {} }],
+  ['does not disable it twice', {}, [twin('here'), underHa('disabled')], { disable: undefined }],
+  ['locks it, and keeps what the cards need', {}, [twin('here')], { locks: ['guest/off/103'], guards: ['guest:running'], intent: { asideBy: 'bot', wasRunning: true, onward: { cluster: 'spare', way: 'fetch' } } }],
+  ['keeps its place in the order of starts', {}, [twin('here'), guest(103, { startup: 3 as never })], { intent: { startOrder: 3 } }],
+  ['keeps the time and the way on that were approved', {}, [twin('here'), APPROVED], { intent: { until: 7, onward: { cluster: 'earlier' } } }],
+  ['leaves the rest to a second request if settings are pending', {}, [twin('here'), pending], { intent: { asideBy: 'second-request' } }],
+  ['leaves the rest to root if the node refuses', {}, [twin('here'), closed], { intent: { asideBy: 'root' } }],
+  ['backs it up where the spare can read it', MOVE, [spare], { intent: { storage: 'backups', onward: { cluster: 'spare', way: 'restore' } }, dangers: [] }],
+  ['warns of a disk that the backup leaves out', MOVE, [spare, LEFT_OUT], { dangers: ['not-in-backup'] }],
+])('the plan %s', async (_, wanted, given, expected) => {
+  const plan = await plannedFor(wanted, open, ...given);
+  const step = (name: string) => plan.steps.find((one) => one.name === name);
+  const dangers = plan.risks?.map(({ code }) => code);
+  expect({ ...plan, shutdown: step('shutdown'), disable: step('disable'), dangers }).toMatchObject(expected);
 });
