@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { LONGEST_CARD_LINE } from '../../../../src/core/chat/card-limits.ts';
 import { renderEmbedMessage } from '../../../../adapters/discord/render.ts';
 import { renderCard } from '../../../../adapters/slack/render.ts';
 import { redactedRecords } from '../../../../src/access/visible-requests.ts';
@@ -68,7 +69,7 @@ test.each([...everyNth(4, Object.keys(JOINT_CASES)).map((name) => [name, 'shop-w
   'Slack and Discord show all 100 guests of %s in order, and every danger, with names like %s',
   async (pattern, name) => {
     const request = await severalGuests(pattern, mixed(100, name)).together();
-    const { details: _, ...card } = cardOf(request);
+    const { details = [], ...card } = cardOf(request);
     const guests = request.plan.members!.map(({ target }) => target);
     const listed = guests.map((guest) => (name.length > 20 ? guest.vmid : `${guest.vmid} ${guest.name}`));
     const dangers = card.lines!.map(cardTextAsString).filter((line) => line.startsWith('⚠️'));
@@ -78,7 +79,9 @@ test.each([...everyNth(4, Object.keys(JOINT_CASES)).map((name) => [name, 'shop-w
       expect(words(shown)).toMatch(new RegExp(listed.map((guest) => words(String(guest))).join('\\D*')));
       for (const danger of dangers) expect(words(shown)).toContain(words(danger));
     }
-    if (name.length > 20) for (const guest of guests) expect(card.files![0]!.text).toContain(guest.name);
+    const folded = details.map(cardTextAsString);
+    expect(Math.max(0, ...folded.map(({ length }) => length))).toBeLessThanOrEqual(LONGEST_CARD_LINE);
+    if (name.length > 20) for (const guest of guests) expect(folded.join('\n')).toContain(guest.name);
   },
 );
 
