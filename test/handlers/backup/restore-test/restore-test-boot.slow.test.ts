@@ -142,7 +142,7 @@ describe('a copy whose agent stays silent', () => {
     world.guest(100)!.config['net0'] = 'virtio=BC:24:11:AA:AA:AA,bridge=vmbr0';
     // The card names the open alert until monitoring has seen the new guest, but marks no backup of its own.
     const beside = await answerTo(world, 'backup list 100', 'VM 100');
-    expect(beside.replace('Backup test FAILED: 100 erp', '')).not.toContain('test FAILED');
+    expect(beside!.replace('Backup test FAILED: 100 erp', '')).not.toContain('test FAILED');
     await passes(world, 61 * MINUTE);
     await passes(world, MINUTE);
     expect(await world.store.incidents({ states: ['open'] })).toEqual([]);

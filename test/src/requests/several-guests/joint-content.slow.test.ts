@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { LONGEST_CARD_LINE } from '../../../../src/core/chat/card-limits.ts';
 import { renderEmbedMessage } from '../../../../adapters/discord/render.ts';
 import { renderCard } from '../../../../adapters/slack/render.ts';
 import { redactedRecords } from '../../../../src/access/visible-requests.ts';
+import { LONGEST_CARD_LINE } from '../../../../src/core/chat/card-limits.ts';
 import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
 import type { RequestRecord } from '../../../../src/core/plans/request.ts';
 import { asCode, cardText, cardTextAsString } from '../../../../src/core/text/card-text.ts';
