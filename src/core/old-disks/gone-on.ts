@@ -32,6 +32,27 @@ export async function readGoneOn(
 const hasDone = (work: 'start' | 'restore' | 'migrate') => (task: ProxmoxTask) =>
   [`qm${work}`, `vz${work}`].includes(task.type) && taskSucceeded(task.exit ?? '');
 
+/**
+ * Whether a restore has made the disks that a guest had on that node until then, and the guest has never run on them. Any
+ * later task but a backup leaves a doubt, and so does a list that does not reach back to the restore.
+ */
+export async function wasNeverUsed(
+  { node, until, vmid }: Pick<SetAside, 'node' | 'until' | 'vmid'>,
+  reader: Pick<ClusterReader, 'tasks' | 'taskWithLog'>,
+): Promise<boolean> {
+  const listed = (await unlessFailed(() => reader.tasks(node, { since: 0, vmid })))?.tasks ?? [];
+  const tasks = listed.filter(({ type }) => type !== 'vzdump').toSorted((a, b) => a.start - b.start);
+  const restore = tasks.findLast((task) => hasDone('restore')(task) && task.start <= until);
+  if (!restore) return false;
+  const [next] = tasks.filter((task) => task !== restore && task.start >= restore.start);
+  // A later restore has given the guest other disks.
+  if (next && !hasDone('restore')(next)) return false;
+  if (restore.type !== 'qmrestore') return true;
+  // A live restore starts its VM without a task of its own.
+  const log = await unlessFailed(() => reader.taskWithLog(restore.upid));
+  return log !== undefined && !log.lines.some((line) => line.includes('live-restore'));
+}
+
 /** Nodes forget their tasks, so only a list that reaches back to the restore shows that no start has followed it. */
 async function askTasks({ node, vmid }: Guest, since: number, reader: Reader): Promise<GoneOn> {
   const readOn = async (name: string) => (await unlessFailed(() => reader.tasks(name, { since, vmid })))?.tasks;

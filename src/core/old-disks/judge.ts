@@ -14,6 +14,8 @@ export interface KeptDiskEvidence {
   readonly otherCopy: 'guest' | 'backup' | 'none' | 'unknown';
   /** It is undefined if the guest is gone. */
   readonly goneOn?: GoneOn | undefined;
+  /** The tasks show that the guest never ran after the restore that made these disks. It may have attached others. */
+  readonly neverRan?: boolean;
 }
 
 /** No guest has the number in the disk's name, and no config names it. */
@@ -62,7 +64,7 @@ export function judgeOldDisk(evidence: KeptDiskEvidence | GuestlessDiskEvidence)
   return { volid, vmid, type, name, until, holds: dataOfKeptDisk(evidence) };
 }
 
-function dataOfKeptDisk({ volid, aside, contents, otherCopy, goneOn }: KeptDiskEvidence): OldDiskData {
+function dataOfKeptDisk({ volid, aside, contents, otherCopy, goneOn, neverRan }: KeptDiskEvidence): OldDiskData {
   if (contents?.unsaved.includes(volid) && !contents.isNeverUsed) return { kind: 'only-copy' };
   if (otherCopy === 'none') return { kind: 'only-copy' };
   const isSaved = isSavedAfterShutdown(aside, contents);
@@ -73,7 +75,7 @@ function dataOfKeptDisk({ volid, aside, contents, otherCopy, goneOn }: KeptDiskE
   if (aside.isNumberHeld) return { kind: 'unknown' };
   if (!contents) return { kind: 'unknown' };
   if (isSaved) return { kind: 'saved' };
-  if (contents.isNeverUsed) return { kind: 'never-used' };
+  if (contents.isNeverUsed || neverRan) return { kind: 'never-used' };
   const { since } = contents;
   if (goneOn === 'no') return { kind: 'newest', since };
   return { kind: goneOn === 'unknown' ? 'maybe-newest' : 'last-hours', since };

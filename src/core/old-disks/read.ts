@@ -8,9 +8,15 @@ import { parseGuestSetup } from '../pve/guest-config.ts';
 import type { KeptRecords } from '../store/kept-records.ts';
 import { readSetAside, type SetAside, setAsideKey } from '../store/set-aside.ts';
 import { mapWithLimit } from '../waiting/slices.ts';
-import { contentsBesideBackup, contentsBesideGuest, type KeptContents, readKeptContents } from './contents.ts';
+import {
+  contentsBesideBackup,
+  contentsBesideGuest,
+  isSavedAfterShutdown,
+  type KeptContents,
+  readKeptContents,
+} from './contents.ts';
 import { findKeptDisks, type KeptDisks } from './find-kept.ts';
-import { type GoneOn, readGoneOn } from './gone-on.ts';
+import { type GoneOn, readGoneOn, wasNeverUsed } from './gone-on.ts';
 import { judgeOldDisk, type KeptDiskEvidence, type OldDisk } from './judge.ts';
 import { isGuestOfRecord } from './lacks.ts';
 
@@ -65,7 +71,9 @@ export async function judgeKeptDisks(
     const contents = ofRecord ?? (one.isUnchecked ? undefined : await workOutContents(aside, guest, sources));
     const otherCopy = await findOtherCopy(one, guest, listed, reader);
     const goneOn = guest && !aside.isNumberHeld ? await readGoneOn(aside, contents, guest, reader) : undefined;
-    const disks = volids.map((volid) => judgeOldDisk({ volid, aside, contents, otherCopy, goneOn }));
+    const isInQuestion = !aside.mayGoHome && !aside.isNumberHeld && !one.isUnchecked && !contents?.isNeverUsed;
+    const neverRan = isInQuestion && !isSavedAfterShutdown(aside, contents) && (await wasNeverUsed(aside, reader));
+    const disks = volids.map((volid) => judgeOldDisk({ volid, aside, contents, otherCopy, goneOn, neverRan }));
     return { ...one, disks, contents, isRecorded, guest, goneOn };
   });
 }

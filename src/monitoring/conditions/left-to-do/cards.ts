@@ -84,7 +84,7 @@ function sortByWork(node: string, all: readonly JudgedKeptDisks[], { lacking, ig
   const present = withDisks.filter(({ guest }) => guest);
   const goingBack = present.filter((one) => lacking.includes(one) || waitsForOldDisks(one));
   const others = present.filter(({ aside }) => !goingBack.some((one) => one.aside.vmid === aside.vmid));
-  const inDoubt = others.filter(({ goneOn }) => goneOn === 'unknown');
+  const inDoubt = others.filter(({ disks, goneOn }) => goneOn === 'unknown' && !disks.every(hasNothingOfItsOwn));
   const goneOn = others.filter((one) => !inDoubt.includes(one));
   const deletable = withDisks.filter((one) => mayOfferDeletion(one.disks) && !goingBack.includes(one));
   const isAway = others.some(({ aside, guest }) => aside.mayGoHome && guest?.node !== node);

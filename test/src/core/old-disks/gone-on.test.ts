@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KeptContents } from '../../../../src/core/old-disks/contents.ts';
-import { type GoneOn, readGoneOn } from '../../../../src/core/old-disks/gone-on.ts';
+import { type GoneOn, readGoneOn, wasNeverUsed } from '../../../../src/core/old-disks/gone-on.ts';
 import { failure } from '../../../support/commands/scenario.ts';
 import { judgedKept } from '../../../support/commands/set-aside.ts';
 
@@ -14,12 +14,13 @@ interface Case {
   readonly mayGoHome?: boolean;
 }
 
+function parse(word: string) {
+  const [, type, start, failed] = /(\w+)@(\d+)(!?)/.exec(word) ?? [];
+  return { type: type === 'vzdump' ? type : `qm${type}`, start: Number(start), exit: failed ? 'error' : 'OK' };
+}
+
 /** The guest left its old disks on b at the time 100, and is on a. */
 function judge({ listed = 'stopped', detail, contents = { since: 50, unsaved: [] }, mayGoHome = true, ...on }: Case) {
-  const parse = (word: string) => {
-    const [, type, start, failed] = /(\w+)@(\d+)(!?)/.exec(word) ?? [];
-    return { type: `qm${type}`, start: Number(start), exit: failed ? 'error' : 'OK' };
-  };
   const reader = {
     nodes: async () => (['a', 'b'] as const).map((name) => ({ name, online: on[name] !== 'off' })),
     tasks: async (node: 'a' | 'b') =>
@@ -51,4 +52,22 @@ test.each<[string, GoneOn, Case]>([
   ['it may have come back with the work of another cluster', 'unknown', { a: 'restore@200', mayGoHome: false, contents: { unsaved: [] } }],
 ])('if %s, whether a restored guest has gone on is: %s', async (_, expected, given) => {
   expect(await judge(given)).toBe(expected);
+});
+
+// biome-ignore format: this is a table
+test.each<[string, boolean, string, string?]>([
+  ['only a backup has followed its restore', true, 'start@10 stop@20 restore@50 vzdump@60'],
+  ['it was started from a later restore', true, 'restore@50 restore@200 start@210'],
+  ['it was started', false, 'restore@50 start@60'],
+  ['it was shut down after the plan', false, 'restore@50 shutdown@110'],
+  ['it was started before a restore that failed', false, 'restore@50 start@60 restore@70!'],
+  ['the restore itself has started it', false, 'restore@50', 'starting VM for live-restore'],
+  ['only its present disks are from a restore', false, 'restore@200'],
+  ['its tasks cannot be read', false, 'unread'],
+])('if %s, a guest never ran on the disks that it had until 100: %s', async (_, expected, tasks, line = '') => {
+  const reader = {
+    tasks: async () => (tasks === 'unread' ? failure() : { tasks: tasks.split(' ').map(parse) }),
+    taskWithLog: async () => ({ lines: [line] }),
+  };
+  expect(await wasNeverUsed({ node: 'a', vmid: 103, until: 100 }, reader as never)).toBe(expected);
 });
