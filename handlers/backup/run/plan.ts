@@ -57,6 +57,8 @@ interface Wanted {
   readonly storage?: string | undefined;
   readonly mode?: BackupMode | undefined;
   readonly job?: string | undefined;
+  /** The notes name the cluster, even if no other has the guest's number by now. */
+  readonly namesCluster?: boolean;
 }
 
 export type BackupRunIntent = {
@@ -134,7 +136,7 @@ async function readBackupScene(wanted: Wanted, guest: Guest, context: PlanContex
   const [idleGuard, stored, cluster] = await Promise.all([
     assertNoBackupRuns(guest.node, context),
     listStoredBackups(guest.vmid, guest.node, storage, context),
-    clusterForNotes(guest.vmid, everything),
+    wanted.namesCluster ? everything.name : clusterForNotes(guest.vmid, everything),
     // The limit is needed for the step. Asking for it here saves a round trip.
     attempt(() => everything.backupLimit(guest.node, storage.id)),
   ]);

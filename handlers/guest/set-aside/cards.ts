@@ -86,9 +86,9 @@ export function resultOfSetAsides(plans: readonly AsidePlan[]): CardWithOffers {
   if (unfinished.length > 0)
     lines.push('Next: finish setting aside, with the button. Until then, each job still backs up the stopped copy.');
   const goes = (way: OnwardWay['way']) => plans.some(({ intent }) => intent.onward?.way === way);
-  if (goes('restore')) lines.push('Next: restore in the other cluster.');
+  if (goes('restore') || goes('overwrite')) lines.push('Next: restore in the other cluster.');
   if (goes('overwrite'))
-    lines.push('Next: overwrite the older copy in the other cluster. That plan has a button for the newer backup.');
+    lines.push('If an older copy is still there, that is an overwrite, whose plan has a button for the newer backup.');
   if (goes('fetch')) lines.push('The other cluster has the current copy. The button moves it here, whenever you want.');
   const offers = [...finishOffers(unfinished), ...onwardOffers(plans)];
   // A large backup may end while nobody looks, and the buttons last only an hour.

@@ -11,7 +11,8 @@ import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import { isOfAcceptedTwin } from '../../../src/core/twins/backup-maker.ts';
 import { asOptional } from '../../../src/core/waiting/bystanders.ts';
 import { listStoredBackups } from '../../backup/destination/storage.ts';
-import { whySpareRefusesMove } from '../recover/on-spare/move.ts';
+import { askSpareAboutMove, placeOnSpare } from '../recover/on-spare/move.ts';
+import type { ClaimOnNode, PossiblePlace } from '../recover/restore-place.ts';
 
 /** Reads whether other clusters could restore a guest. Only those that the asker may see are asked. */
 
@@ -28,6 +29,8 @@ export interface RestoreRoute {
   /** The guest's newest backup there. */
   readonly backup: Backup | undefined;
   readonly obstacle: RestoreObstacle | undefined;
+  /** Where the guest could go there, if that is in question. */
+  readonly places?: readonly PossiblePlace[] | undefined;
 }
 
 /** `twinClusters` have a twin under the guest's number. */
@@ -44,12 +47,28 @@ export async function readRestoreRoutes(
   const routes = places.flatMap((source) =>
     others.map(async ({ name, reader }): Promise<RestoreRoute> => {
       const hasTwin = twinClusters.includes(name);
-      const read = async () => ({ obstacle: await findObstacle(guest, present, source, reader, hasTwin) });
-      const answer = await unlessFailed(() => asOptional(read));
-      return { cluster: name, ...source, obstacle: answer ? answer.obstacle : { kind: 'silent' } };
+      const answer = await unlessFailed(() => asOptional(() => askCluster(guest, present, source, reader, hasTwin)));
+      return { cluster: name, ...source, ...(answer ?? { obstacle: { kind: 'silent' } }) };
     }),
   );
   return Promise.all(routes);
+}
+
+/** The guests of one request must have room there together. The route gets an obstacle if this one has none left. */
+export async function besideOtherGuests(
+  guest: Pick<GuestDetail, 'type'>,
+  route: RestoreRoute,
+  joint: PlanContext['joint'],
+): Promise<RestoreRoute> {
+  const { cluster, places } = route;
+  if (!joint || !places) return route;
+  type Turn = { readonly cluster: string; readonly claim?: ClaimOnNode; readonly why?: string };
+  const { why } = await joint.inTurn<Turn>(async (earlier) => {
+    const claims = earlier.flatMap((turn) => (turn.cluster === cluster && turn.claim) || []);
+    const place = placeOnSpare(guest, places, claims);
+    return 'why' in place ? { cluster, why: place.why } : { cluster, claim: place };
+  });
+  return why === undefined ? route : { ...route, obstacle: { kind: 'does-not-fit', why } };
 }
 
 /** Its next backup will hold this: a shutdown applies the pending settings. */
@@ -90,28 +109,29 @@ async function readSharablePlaces(guest: GuestDetail, context: PlanContext): Pro
 
 const withoutStorage = (volid: string): string => volid.slice(volid.indexOf(':'));
 
-async function findObstacle(
+async function askCluster(
   guest: GuestDetail,
   present: ArchivedGuest,
   { place, backup }: Source,
   other: VisibleCluster,
   hasTwin: boolean,
-): Promise<RestoreObstacle | undefined> {
+): Promise<Pick<RestoreRoute, 'obstacle' | 'places'>> {
   const theirs = (await other.backupStorages()).find((one) => isSameBackupPlace(place, one));
   const nodes = (await other.nodes()).filter(({ name, online }) => online && (theirs?.nodes?.includes(name) ?? true));
   const [node] = nodes;
-  if (!theirs || !node) return { kind: 'lacks-storage' };
-  if (place.encrypted && !theirs.encrypted) return { kind: 'lacks-key' };
+  if (!theirs || !node) return { obstacle: { kind: 'lacks-storage' } };
+  if (place.encrypted && !theirs.encrypted) return { obstacle: { kind: 'lacks-key' } };
   const move = { guest, present, lastBackup: backup, nodes: nodes.map(({ name }) => name), hasTwin };
-  const refusal = await whySpareRefusesMove(move, other);
-  if (refusal) return { kind: refusal.root === 'nothing' ? 'needs-root' : 'does-not-fit', why: refusal.why };
-  if (!backup) return undefined;
+  const { places, refusal } = await askSpareAboutMove(move, other);
+  if (refusal)
+    return { obstacle: { kind: refusal.root === 'nothing' ? 'needs-root' : 'does-not-fit', why: refusal.why } };
+  const open = { obstacle: undefined, places };
+  if (!backup) return open;
   const listed = await other.contents(node.name, theirs.id);
   if (!listed.some(({ volid }) => withoutStorage(volid) === withoutStorage(backup.volid)))
-    return { kind: 'sees-no-backup', user: theirs.settings['username'] };
-  if (hasTwin) return undefined;
+    return { obstacle: { kind: 'sees-no-backup', user: theirs.settings['username'] } };
+  if (hasTwin) return open;
   // The restore finds its guest in the same way, which opens a backup and asks the policies.
   const found = await unlessFailed(() => other.findDestroyedGuest(String(guest.vmid), guest.type, node.name));
-  if (found) return undefined;
-  return { kind: place.encrypted ? 'lacks-key' : 'not-allowed' };
+  return found ? open : { obstacle: { kind: place.encrypted ? 'lacks-key' : 'not-allowed' } };
 }

@@ -2,7 +2,7 @@ import type { ArchivedGuest, Backup } from '../../../../src/core/backups/backups
 import type { ClusterReader, Guest } from '../../../../src/core/cluster/cluster.ts';
 import { Failed, plainFailure } from '../../../../src/core/failure.ts';
 import type { Comeback } from '../../../../src/core/recovery/judge-comeback.ts';
-import { choosePlace, type PossiblePlace } from '../restore-place.ts';
+import { type ClaimOnNode, choosePlace, type PossiblePlace } from '../restore-place.ts';
 import { judgeOnSpare, type SpareRefusal } from './judge.ts';
 import { readSpareFacts } from './prospect.ts';
 
@@ -20,14 +20,23 @@ export interface PlannedMove {
   readonly hasTwin: boolean;
 }
 
-export async function whySpareRefusesMove(move: PlannedMove, reader: ClusterReader): Promise<SpareRefusal | undefined> {
+export interface SpareAnswer {
+  readonly refusal: SpareRefusal | undefined;
+  /** Where the guest could go. It is undefined if its room is not in question. */
+  readonly places: readonly PossiblePlace[] | undefined;
+}
+
+export async function askSpareAboutMove(move: PlannedMove, reader: ClusterReader): Promise<SpareAnswer> {
   const { guest, hasTwin, lastBackup, nodes, present } = move;
   const backup = lastBackup ?? { volid: '', storage: '', at: 0, size: 0, vmid: guest.vmid, protected: false };
   const facts = await readSpareFacts(guest, { archived: present, backup, nodes }, reader);
   const holder = hasTwin || facts.holder === 'nobody' ? 'nobody' : 'stranger';
   const refusal = judgeOnSpare({ ...facts, holder, comeback: asRestoredByName(facts.comeback) });
   // The twin may give up its room and memory.
-  return refusal ?? (hasTwin ? undefined : whyNoPlace(guest, facts.places));
+  if (refusal || hasTwin) return { refusal, places: undefined };
+  const places = guest.status === 'stopped' ? facts.places.map((place) => ({ ...place, memory: 0 })) : facts.places;
+  const place = placeOnSpare(guest, places, []);
+  return { refusal: 'why' in place ? place : undefined, places };
 }
 
 /** `restore` brings a guest back without a disk or a raw line, where `recover` would not. Both plans name what it lacks. */
@@ -37,10 +46,13 @@ function asRestoredByName(comeback: Comeback): Comeback {
   return comeback.whyRoot ? { ...comeback, way: 'root', why: comeback.whyRoot } : { ...comeback, way: 'approval' };
 }
 
-function whyNoPlace({ status, type }: Guest, places: readonly PossiblePlace[]): SpareRefusal | undefined {
+export function placeOnSpare(
+  { type }: Pick<Guest, 'type'>,
+  places: readonly PossiblePlace[],
+  earlier: readonly ClaimOnNode[],
+): ClaimOnNode | SpareRefusal {
   try {
-    choosePlace(type, status === 'stopped' ? places.map((place) => ({ ...place, memory: 0 })) : places, []);
-    return undefined;
+    return choosePlace(type, places, earlier);
   } catch (error) {
     if (error instanceof Failed) return { why: plainFailure(error.failure).why };
     throw error;

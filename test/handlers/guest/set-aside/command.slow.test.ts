@@ -222,3 +222,19 @@ test('a bot that is killed at each step of the way home loses nothing, and runs 
   expect(world.readNote('prod', 101)).toBe('written on the spare');
   expect(world.spare.disks.on('virt2', 101)).toHaveLength(1);
 }, 400_000);
+
+test('a move keeps its approval while the older copy makes way', async () => {
+  const world = await openSpareWorld();
+  const { volid } = world.fleet.cluster('spare').backups.of(101).at(-1)!;
+  const restore = { vmid: 101, restore: 1, ostemplate: volid, storage: 'local-zfs' };
+  await world.asRoot('spare', 'POST', '/nodes/virt2/lxc', restore);
+  await world.passes(2);
+
+  const move = await world.types('shutdown 101 backup:yes aside:yes cluster:prod');
+  await presses(world, 'Set the older copies aside first');
+  await world.carriesOut(move);
+  await presses(world, 'Overwrite 101 there');
+
+  expect(world.readNote('spare', 101)).toBe('morning');
+  expect(await world.store.requests({ limit: 20 })).toHaveLength(3);
+});

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readRestoreRoutes } from '../../../../handlers/guest/set-aside/other-clusters.ts';
+import { besideOtherGuests, readRestoreRoutes } from '../../../../handlers/guest/set-aside/other-clusters.ts';
 import { fail } from '../../../../src/core/failure.ts';
 import { parseGuestConfigFile } from '../../../../src/core/pve/guest-config.ts';
 import { backup } from '../../../support/commands/fake-cluster-reader.ts';
@@ -82,4 +82,17 @@ test.each([
   expect((await routesOn({ prod: { backupStorages, storages, backupJobs } })).map(({ place }) => place.id)).toEqual(
     expected,
   );
+});
+
+test.each<[string, string, string | undefined]>([
+  ['take its room', 'spare', 'does-not-fit'],
+  ['go to a third cluster', 'lab', undefined],
+])('a guest fits alone, and the earlier ones of its request %s', async (_, cluster, expected) => {
+  const [route] = await routesOn({ prod: { storedBackups: [] } });
+  const filling = route!.places!.map(({ disks, node }) => ({
+    cluster,
+    claim: { node, memory: 0, disks: disks.map((disk) => ({ ...disk, least: disk.storage.free })) },
+  }));
+  const joint = { inTurn: (choose: (earlier: object[]) => unknown) => choose(filling) };
+  expect((await besideOtherGuests({ type: 'lxc' }, route!, joint as never)).obstacle?.kind).toBe(expected);
 });

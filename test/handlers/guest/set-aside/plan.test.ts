@@ -28,6 +28,10 @@ const closed = ssh({ lostGuest, dryRun: async () => failure('forbidden') });
 
 const pending = world({ settings: { 103: { memory: { now: '512', next: '1024' } } } });
 
+const stopped = guest(103, { status: 'stopped' });
+const after = (...types: string[]) =>
+  answering({ tasks: async () => ({ tasks: types.map((type, start) => ({ type, start, exit: 'OK' })) }) as never });
+
 async function plannedFor(wanted: SetAsideRequest, ...given: Given[]) {
   const context = contextOf(scenarioWith(guest(103, { onboot: true }), ...given));
   return planSetAside(await context.reader.findGuest('103'), wanted, context as never);
@@ -38,6 +42,8 @@ const planned = (...given: Given[]) => plannedFor({}, ...given);
 test.each<[string, string, string[], ...Given[]]>([
   ['a stale twin that runs gets a danger', 'aside', ['newer-copy'], twin('here'), open],
   ['the pending settings of a stopped guest change nothing', 'aside', [], twin('here'), open, pending, guest(103, { status: 'stopped' })],
+  ['a standby copy that never ran has written nothing', 'aside', [], twin(undefined), open, stopped, after('vzrestore')],
+  ['one that has run gets a danger', 'aside', ['newer-copy'], twin(undefined), open, stopped, after('vzrestore', 'vzstart')],
   ['a twin that may be the newer one gets a danger', 'aside', ['newer-copy'], twin(undefined), open],
   ['a twin that runs is warned of its disk that no backup holds', 'aside', ['newer-copy', 'not-in-backup'], twin('here'), open, disks(103, { mp0: 'local-zfs:subvol-103-disk-1,mp=/srv' })],
   ['a guest that is closed to the node program no longer starts at boot', 'start-at-boot', ['newer-copy'], twin('here'), closed],

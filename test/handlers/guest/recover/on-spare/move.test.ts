@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type PlannedMove, whySpareRefusesMove } from '../../../../../handlers/guest/recover/on-spare/move.ts';
+import { askSpareAboutMove, type PlannedMove } from '../../../../../handlers/guest/recover/on-spare/move.ts';
 import { parseArchivedConfig } from '../../../../../src/core/pve/archived-guest.ts';
 import { GIB } from '../../../../support/commands/fake-cluster-reader.ts';
 import { contextOf, type Given, guest, noBridge, scenarioWith } from '../../../../support/commands/scenario.ts';
@@ -21,6 +21,6 @@ test.each<[string, RegExp, Partial<PlannedMove>, ...Given[]]>([
   ['it has one beside a disk that stays behind', /only root/, having(`${UNSAVED}\nmp1: /srv/data,mp=/data`)],
 ])('what keeps a guest from moving if %s', async (_, why, more, ...given) => {
   const move = { guest: AT_HOME, ...having(''), lastBackup: undefined, nodes: ['ovh1'], hasTwin: false, ...more };
-  const refusal = await whySpareRefusesMove(move, contextOf(scenarioWith(...given)).everything);
+  const { refusal } = await askSpareAboutMove(move, contextOf(scenarioWith(...given)).everything);
   expect(refusal?.why ?? '').toMatch(why);
 });
