@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { findSkippedBackups, pickBackup } from '../../../../handlers/guest/restore/pick-backup.ts';
+import { findSkippedBackups, newerBackupFacts, pickBackup } from '../../../../handlers/guest/restore/pick-backup.ts';
 import type { Backup } from '../../../../src/core/cluster/cluster.ts';
 import type { Plan } from '../../../../src/core/plans/plan.ts';
 import { parseArchivedConfig } from '../../../../src/core/pve/archived-guest.ts';
@@ -37,7 +37,11 @@ test('without from:, a newer backup that is damaged is passed over, and the plan
   world.backups = world.backups.map((one) => (one.volid === NEWEST ? { ...one, verified: 'failed' } : one));
   const plan = await restoring({}, world);
   expect(sent(plan)['ostemplate']).toBe(OLDER);
-  const skipped = { label: 'A newer backup is skipped', value: 'its verification failed', stands: 'among-dangers' };
+  const skipped = {
+    label: 'A newer backup is skipped',
+    value: `its verification failed. To try it anyway, add from:${NEWEST}`,
+    stands: 'among-dangers',
+  };
   expect(plan.observations).toContainEqual(skipped);
   expect((await restoring({ from: 'yesterday' }, world)).observations).not.toContainEqual(skipped);
 });
@@ -140,10 +144,21 @@ test.each([
   ['is named as skipped', 2, undefined, true],
   ['is not named if it is older', 0, undefined, false],
   ['is not named if it is after the time that was asked for', 2, '2h ago', false],
-  ['is not named if a backup was chosen by its name', 2, OLDER, false],
+  ['is named also if a backup was chosen by its name, as a button does', 2, OLDER, true],
 ])('a twin’s backup %s', async (_, pickedAge, from, isNamed) => {
   const skipped = await findSkippedBackups(backup(103, pickedAge), 'ovh1', from, withBackups(103, [OF_TWIN]));
   expect(skipped.length > 0).toBe(isNamed);
+});
+
+test('whoever names a backup is not told of the guest’s own newer one', async () => {
+  expect(await findSkippedBackups(backup(103, 2), 'ovh1', OLDER, withBackups(103, [{}]))).toEqual([]);
+});
+
+test('a twin’s newer backup that is damaged is named, with the way to try it', async () => {
+  const context = withBackups(103, [{ ...OF_TWIN, verified: 'failed' }, {}]);
+  expect(await newerBackupFacts(backup(103, 2), 'ovh1', undefined, context)).toMatchObject([
+    { value: expect.stringContaining(`from:${backup(103, 1).volid}`) },
+  ]);
 });
 
 test('without a record of twins, the newest skipped backup with the guest’s MAC address is named', async () => {
