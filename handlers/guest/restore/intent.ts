@@ -60,6 +60,8 @@ export type InPlaceIntent = BaseRestoreIntent &
     readonly bootsNoMore?: true;
     /** The volids of the disks that the guest has left in the cluster that it comes from. */
     readonly keptElsewhere?: readonly string[];
+    /** No record names them there, so the bot cannot delete them. */
+    readonly isLeftByRoot?: true;
     /** Raw lines that the guest has now and the backup has not. */
     readonly newerLines?: readonly string[];
   };

@@ -63,7 +63,10 @@ export const keptDisksDetector = defineCondition<Memory, ToldLeftToDo>({
       endOf(told) {
         if (told.vmid !== undefined) return endOfLack(told.vmid, found);
         if (unchecked.has(told.node)) return undefined;
-        return { ...endsAs(true), ...worded(`${told.node} keeps no old disks any more`) };
+        // A guest that is set aside takes its unused disks into that record, of which no alert tells.
+        const areHeld = found.some(({ aside, volids }) => aside.node === told.node && volids.length > 0);
+        const title = areHeld ? 'keeps only the disks of guests that are set aside' : 'keeps no old disks any more';
+        return { ...endsAs(true), ...worded(`${told.node} ${title}`) };
       },
     };
   },

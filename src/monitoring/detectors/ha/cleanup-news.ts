@@ -86,7 +86,8 @@ export function endFailoverCleanup(
     from: node,
     endedAt: context.at,
     ...worded(
-      unproven ?? `${offers[0] ? 'replication is in order' : 'nothing is left to do'} after the outage of ${node}`,
+      // Old disks may be left, of which another alert tells.
+      unproven ?? `replication is in order after the outage of ${node}`,
       copyStateLines(copies.filter((copy) => !mayHoldChanges(copy))),
     ),
     offers: offers.length > 0 ? offers : undefined,

@@ -31,7 +31,7 @@ test('a guest that was recovered back just before its second node returned is no
 
   world.simulator.world.state.jobs.get('101-0')!.disable = false;
   await letTimePass(world, 6, 2);
-  await world.oscar.reads('Resolved: nothing is left to do after the outage of pve2');
+  await world.oscar.reads('Resolved: replication is in order after the outage of pve2');
   await world.oscar.reads('Resolved: ', 'after the outage of pve1', 'were overwritten on pve1');
   expect(allCards(world)).not.toMatch(/overwritten on pve2|AT RISK/);
 });

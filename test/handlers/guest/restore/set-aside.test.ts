@@ -111,3 +111,21 @@ test('no undo destroys a VM whose restore takes surviving disks into its config'
   const { steps } = await withOldDisksKept(plan as never, vm as never, contextOf(scenarioWith(surviving)));
   expect([plan.steps[0]?.undo?.length !== undefined, steps[0]?.undo]).toEqual([true, undefined]);
 });
+
+// biome-ignore format: this is a table
+test.each<[string, string[] | undefined, string, object[]]>([
+  ['are named, if its twin there has made the backup', [OLD_DISK], 'there', []],
+  ['are not named, if a guest there has them', undefined, 'there', [GUEST]],
+  ['may be a stranger’s otherwise', undefined, 'here', []],
+])('the disks that root has left with a guest’s number in another cluster %s', async (_, volids, maker, guests) => {
+  const reader = {
+    guests: async () => guests,
+    nodes: async () => [{ name: 'virt2', online: true }],
+    storages: async () => [{ id: 'tank', active: true, content: ['rootdir'] }],
+    contents: async () => [{ volid: OLD_DISK, vmid: 103, content: 'rootdir' }, { volid: 'other', vmid: 104, content: 'rootdir' }],
+  };
+  const backups = async () => ({ found: [{ volid: 'b', twin: { maker } }], unread: [] }) as never;
+  const spare = inContext(() => ({ clusters: [{ name: 'spare', reader }] as never }));
+  const { intent } = await planWith(answering({ backups, disksOf: async () => [] }), spare);
+  expect(intent.keptElsewhere).toEqual(volids);
+});
