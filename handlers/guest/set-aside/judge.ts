@@ -7,6 +7,8 @@ import type { RestoreRoute } from './other-clusters.ts';
 export interface SetAsideQuestion {
   readonly hostsBot: boolean;
   readonly isRunning: boolean;
+  /** It has not run since its restore. */
+  readonly neverRan?: boolean;
   readonly backsUp: boolean;
   readonly twins: readonly Twin[];
   readonly routes: readonly RestoreRoute[];
@@ -25,10 +27,12 @@ export interface SetAsideLeave {
 }
 
 export function judgeSetAside(question: SetAsideQuestion): SetAsideRefusal | SetAsideLeave {
-  const { backsUp, hostsBot, isRunning, twins } = question;
+  const { backsUp, hostsBot, isRunning, neverRan, twins } = question;
   if (hostsBot) return { refusal: 'hosts-bot' };
   const newer = findNewerTwin(twins, isRunning);
-  if (newer && backsUp) return { refusal: 'stale' };
+  // A standby copy has only the data of its backup, while its twin goes on.
+  const isBehind = newer !== undefined || (neverRan && twins.some(mayTwinRun));
+  if (isBehind && backsUp) return { refusal: 'stale' };
   const twin = newer ?? twins.find(mayTwinRun) ?? twins[0];
   if (twin && !backsUp) return leaveToTwin(twin, twin === newer, isRunning);
 

@@ -22,6 +22,8 @@ test.each<[string, Partial<SetAsideQuestion>, object]>([
   ['one that runs leaves data behind', { twins: twin('runs', 'here'), isRunning: true }, goes('fetch', true)],
   ['the only one that runs is not stale', { twins: twin('stopped', 'here'), isRunning: true, backsUp: true, routes: [OPEN] }, goes('overwrite', false)],
   ['a stale twin is never backed up', { twins: twin('runs', 'here'), backsUp: true, routes: [OPEN] }, { refusal: 'stale' }],
+  ['nor is a standby copy that never ran, beside a twin that runs', { twins: twin('runs', undefined), neverRan: true, backsUp: true, routes: [OPEN] }, { refusal: 'stale' }],
+  ['beside one that is stopped, it may have the newer data', { twins: twin('stopped', undefined), neverRan: true, backsUp: true, routes: [OPEN] }, goes('overwrite', false)],
   ['a twin that may be the newer leaves data behind', { twins: twin('runs', undefined) }, goes('fetch', true)],
   ['the newer twin overwrites the other', { twins: twin('stopped', 'there'), backsUp: true, routes: [THIRD, OPEN] }, goes('overwrite', false)],
   ['but not if that cannot read the backup', { twins: twin('stopped', 'there'), backsUp: true, routes: [THIRD, NO_KEY] }, { route: NO_KEY, refusal: 'cannot-restore' }],
