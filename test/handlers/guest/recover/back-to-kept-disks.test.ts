@@ -69,3 +69,14 @@ test.each<[string, RegExp, ...Given[]]>([
 test('a stopped guest whose present disks are on the target gets those', async () => {
   expect(await plan(guest(103, { status: 'stopped' }), disksOn({ ovh2: [OLD_DISK, PRESENT] }))).toBeUndefined();
 });
+
+test.each([
+  ['an outage', true, setAside().until],
+  ['an earlier way back', false, 5],
+])('on disks that %s has left, the guest lacks its work since they parted', async (_, mayGoHome, since) => {
+  const kept = around({ kept: keeping([setAside({ mayGoHome })], 0, { since: 5, unsaved: [] }) });
+  const danger = (await plan(kept, guest(103, { status: 'running' })))?.risks?.find(
+    ({ code }) => code === 'older-copy',
+  );
+  expect(danger?.claims).toContainEqual(expect.objectContaining({ since }));
+});
