@@ -1,6 +1,6 @@
 import { type Incident, withoutAges } from '../../core/alerts/incident.ts';
 import { MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
-import type { Card, CardText, CommandOffer } from '../../core/chat/card.ts';
+import type { Card, CardText } from '../../core/chat/card.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { countOf, formatDuration } from '../../core/text/format.ts';
 import { isKeepOffOrder } from '../../core/text/parts.ts';
@@ -69,22 +69,17 @@ export function findAskedOffer(
   // A check may withdraw a button as soon as its request begins, or move the button on to other guests.
   const judge = incident.kind === 'ha-may-not-start' ? undefined : offerChecks?.judgeFor(incident.cluster, incident.id);
   const offers = [judge, undefined].flatMap((one) => incidentOffers(incident, { ...scene, requests: [] }, known, one));
-  // A recovery of all guests also does the work of each guest's own button, so the very same command counts first.
-  const asTyped = requests.map(({ replaces: _, ...request }) => request);
-  return firstAsked(offers, asTyped) ?? firstAsked(offers, requests);
-}
-
-function firstAsked(offers: readonly CommandOffer[], requests: readonly RequestAtWork[]): AskedOffer | undefined {
-  for (const { label, ...offer } of offers) {
+  const asked = offers.flatMap(({ label, ...offer }) => {
     // The form of the button has filled in the empty options, and a request may have left out some of its guests.
     const ways = [offer, ...(offer.parts ?? [])].map((way) => ({
       ...way,
       options: Object.fromEntries(Object.entries(way.options).filter(([, value]) => value !== '')),
     }));
-    const request = ways.map((way) => findRequestDoing(way, requests)).find(Boolean);
-    if (request) return { label, request };
-  }
-  return undefined;
+    const doing = ways.flatMap((way) => findRequestDoing(way, requests) ?? []);
+    return doing[0] ? { label, request: doing[0], count: doing.length } : [];
+  });
+  // A recovery of all guests also does the work of one guest's own button, so the button that it covers most is meant.
+  return asked.toSorted((a, b) => b.count - a.count)[0];
 }
 
 function describeAnswer(asked: AskedOffer | undefined, { nameOf }: AlertCardContext): CardText {

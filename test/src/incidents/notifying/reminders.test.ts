@@ -4,7 +4,6 @@ import type { Incident } from '../../../../src/core/alerts/incident.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { NODE_UNREACHABLE } from '../../../../src/core/text/common-words.ts';
-import { incidentOffers } from '../../../../src/incidents/cards/buttons.ts';
 import { findAskedOffer, isReminderDue, reminderCard } from '../../../../src/incidents/notifying/reminders.ts';
 import { OPS } from '../../../support/fakes/bot-world.ts';
 import { cardContext, failover, moved, news, of, T, unreachable } from '../failover/failover-samples.ts';
@@ -104,18 +103,17 @@ test.each<[string, Incident, object, RegExp]>([
   expect(cardTextAsString(lines[0] ?? '')).toMatch(words);
 });
 
-test.each(['Start 103 on ovh4', 'Start guests of ovh2 elsewhere'])(
-  'a reminder names the button that was pressed, although each request recovers 103: %s',
-  (label) => {
-    const stillDown = [117, 118].map((vmid) => ({ vmid, type: 'lxc' as const }));
-    const missingDisks = { on: 'ovh3', from: 'ovh2', copies: [{ node: 'ovh4', job: '103-0' }] };
-    const alert = of(
-      news({ startedAt: T, facts: { stillDown, state: 'fenced', fencedAt: T + 120 } }),
-      moved(103, 'robotoff', T, { endedAt: undefined, facts: { missingDisks } }),
-    );
-    const { command, options } = incidentOffers(alert, cardContext, () => true).find((one) => one.label === label)!;
-    const plan = { guests: [{ vmid: 103 }], target: {} };
-    const request = { command, options, plan, replaces: ['recover', 'ct recover', 'vm recover'] };
-    expect(findAskedOffer({ known: () => true }, alert, cardContext, [request as never])?.label).toBe(label);
-  },
-);
+test.each([
+  [[103], 'Start 103 on ovh4'],
+  [[103, 117, 118], 'Start guests of ovh2 elsewhere'],
+])('beside a request that recovers %j, a reminder names the button %s', (vmids, label) => {
+  const stillDown = [117, 118].map((vmid) => ({ vmid, type: 'lxc' as const }));
+  const missingDisks = { on: 'ovh3', from: 'ovh2', copies: [{ node: 'ovh4', job: '103-0' }] };
+  const alert = of(
+    news({ startedAt: T, facts: { stillDown, state: 'fenced', fencedAt: T + 120 } }),
+    moved(103, 'robotoff', T, { endedAt: undefined, facts: { missingDisks } }),
+  );
+  const plan = { guests: vmids.map((vmid) => ({ vmid })), target: {} };
+  const request = { command: 'ct recover', options: {}, plan, replaces: ['recover', 'ct recover', 'vm recover'] };
+  expect(findAskedOffer({ known: () => true }, alert, cardContext, [request as never])?.label).toBe(label);
+});
