@@ -5,6 +5,7 @@ import type { DangerCode } from '../../src/core/plans/danger-codes.ts';
 import type { Danger } from '../../src/core/plans/dangers.ts';
 import type { Plan, PlanTarget } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
+import { codeBlock } from '../../src/core/text/folded.ts';
 
 /** What a preview has besides its lines. By default its facts are the observations of the plan. */
 export interface PreviewParts
@@ -17,10 +18,12 @@ export interface PreviewParts
  * above the buttons, so what can hurt belongs to `dangers`, and what only informs to `details`.
  */
 export function previewCard(plan: Plan, lines: readonly CardText[], parts: PreviewParts = {}): PlanPreview {
-  const { summary, dangers = [], details = [], facts = plan.observations, ...rest } = parts;
+  const { summary, dangers = [], details = [], facts: all = plan.observations, ...rest } = parts;
+  const facts = all.filter(({ isShell }) => !isShell);
+  const blocks = all.filter(({ isShell }) => isShell).map(({ label, value }) => codeBlock(`# ${label}:`, value));
   const factsThatStand = (where: Fact['stands']) =>
     facts.filter(({ stands }) => stands === where).map(({ label, value }) => `${label}: ${value}`);
-  const allDetails = [...details, ...factsThatStand('in-details')];
+  const allDetails = [...details, ...factsThatStand('in-details'), ...blocks];
   return {
     ...rest,
     title: plan.title,

@@ -1,21 +1,25 @@
 import { worded } from '../core/alerts/advice.ts';
 import type { Incident } from '../core/alerts/incident.ts';
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
-import type { ClusterMemories } from '../core/cluster/last-seen.ts';
-import { findSpares, lostClusterOf, recoverOnSpareOffer, type SpareMemory } from '../core/recovery/lost-cluster.ts';
+import { isNewerThanBackups } from '../core/recovery/judge-comeback.ts';
+import {
+  findCopiesOnSpare,
+  findSpares,
+  lostClusterOf,
+  recoverOnSpareOffer,
+  type SpareMemory,
+} from '../core/recovery/lost-cluster.ts';
 import type { Store } from '../core/store/store.ts';
 import { cardText } from '../core/text/card-text.ts';
 import { bold, joinText } from '../core/text/parts.ts';
 
 /** The alert about a cluster that does not answer offers its spares. They are looked up as the card is drawn. */
 
-type Memory = SpareMemory & Partial<Pick<ClusterMemories, 'lastSeen'>>;
-
 /** `mayName` says whether the channel of the card may learn of that cluster. */
 export function withSpareOffers(
   incident: Incident,
   clusters: Readonly<Record<string, unknown>>,
-  memory: Memory,
+  memory: SpareMemory,
   mayName: (cluster: string) => boolean,
 ): Incident {
   if (incident.kind !== 'cluster-blind' || incident.state !== 'open') return incident;
@@ -28,7 +32,10 @@ export function withSpareOffers(
     ...named.map((spare) => recoverOnSpareOffer(cluster, spare)),
     ...(nameless === undefined ? [] : [recoverOnSpareOffer(cluster, nameless, 'another cluster')]),
   ];
-  const line = `Only if you have seen that all its nodes are off: its guests can come back from their backups on ${named[0] ?? 'another cluster'}.`;
+  const sources = hasNewerCopies(cluster, named[0] ?? nameless, memory)
+    ? 'ZFS copies or backups, whichever are newer,'
+    : 'backups';
+  const line = `Only if you have seen that all its nodes are off: its guests can come back from their ${sources} on ${named[0] ?? 'another cluster'}.`;
   const news = incident.news.map((one) => {
     // A cluster that refuses the token or shows another certificate still runs.
     if (one.advice?.id !== 'reach-cluster') return one;
@@ -38,7 +45,14 @@ export function withSpareOffers(
   return { ...incident, news };
 }
 
-function hasGuestsToRecover(cluster: string, spares: readonly string[], { lastSeen }: Memory): boolean {
+function hasNewerCopies(cluster: string, spare: string | undefined, memory: SpareMemory): boolean {
+  const copies = findCopiesOnSpare(cluster, spare ?? '', memory);
+  if (copies.size === 0) return false;
+  const guests = memory.lastSeen?.(cluster)?.guests ?? [];
+  return guests.some(({ vmid, backupAt = 0 }) => isNewerThanBackups(copies.get(vmid) ?? 0, [{ at: backupAt }]));
+}
+
+function hasGuestsToRecover(cluster: string, spares: readonly string[], { lastSeen }: SpareMemory): boolean {
   const guestsOf = (name: string) => lastSeen?.(name)?.guests ?? [];
   const running = spares.flatMap(guestsOf).filter(({ status }) => status === 'running');
   const back = new Set(running.map(({ vmid, name }) => `${vmid} ${name}`));
@@ -53,7 +67,7 @@ export interface SpareRecovery {
 
 /** A request that has failed counts if one of its guests has arrived. */
 export async function readSpareRecoveries(
-  { store, lastSeen }: { readonly store: Pick<Store, 'requests'> } & Memory,
+  { store, lastSeen }: { readonly store: Pick<Store, 'requests'> } & SpareMemory,
   alerts: readonly Incident[],
 ): Promise<SpareRecovery[]> {
   const alert = alerts.find(({ kind, state }) => kind === 'cluster-blind' && state === 'open');

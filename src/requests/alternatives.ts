@@ -2,6 +2,7 @@ import { CLUSTER_OPTION } from '../commands/registry.ts';
 import type { CommandOffer } from '../core/chat/card.ts';
 import type { Plan } from '../core/plans/plan.ts';
 import { NOT_STARTED_STATES, type RequestRecord } from '../core/plans/request.ts';
+import { lostClusterOf } from '../core/recovery/lost-cluster.ts';
 import type { StoredOffer } from '../core/store/store.ts';
 import { ANSWER_NOTICE_PREFIX } from '../messages/notices.ts';
 
@@ -36,6 +37,13 @@ export const isWithdrawnBy = (parent: Asked & Pick<RequestRecord, 'state'>, acce
   parent.cluster === accepted.cluster &&
   isSameCommand(parent.command, accepted.command) &&
   targetsOf(parent) === targetsOf(accepted);
+
+/** A recovery on a spare reserves the numbers that its alternative needs too. So it is withdrawn before that is planned. */
+export const holdsNumbersOf = (
+  parent: Asked & Pick<RequestRecord, 'state'> & { readonly plan: Pick<Plan, 'reserves' | 'steps'> },
+  asked: Asked,
+): boolean =>
+  parent.plan.reserves.length > 0 && lostClusterOf(parent.plan) !== undefined && isWithdrawnBy(parent, asked);
 
 /** What takes the place of a request keeps its set time and its reason. */
 export function asAlternativeTo(

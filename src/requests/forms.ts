@@ -3,6 +3,7 @@ import type { ButtonClick } from '../core/chat/chat.ts';
 import { fail } from '../core/failure.ts';
 import type { PolicyNeed } from '../core/people/policy.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
+import { needsSenderStopped } from '../core/recovery/sender-lines.ts';
 import type { ButtonVerb } from '../core/store/store.ts';
 import { countOf } from '../core/text/format.ts';
 import { maskSecrets } from '../core/text/mask-secrets.ts';
@@ -48,8 +49,11 @@ export function formForButton(
   if (hasNeed(needs, 'typed-confirmation')) fields.push(wordField(request));
   if (needsSecondFactor) fields.push(codeField);
   if (fields.length === 0) return undefined;
-  if (isOverride) return { title: 'Emergency override', fields };
-  return { title: verb === 'approve' ? 'Approve' : 'Confirm', fields };
+  if (verb === 'approve') return { title: 'Approve', fields };
+  const note = needsSenderStopped(request.plan) && {
+    note: 'You also confirm that the job which sends the copies is stopped.',
+  };
+  return { title: isOverride ? 'Emergency override' : 'Confirm', ...note, fields };
 }
 
 const codeField: ButtonFormField = {

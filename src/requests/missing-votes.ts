@@ -1,6 +1,7 @@
 import type { CardText } from '../core/chat/card.ts';
 import type { PolicyNeed } from '../core/people/policy.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
+import { needsSenderStopped } from '../core/recovery/sender-lines.ts';
 import { cardText, cardTimeNear } from '../core/text/card-text.ts';
 import { CAN_APPROVE_UNTIL } from '../core/text/common-words.ts';
 import { countOf } from '../core/text/format.ts';
@@ -86,7 +87,8 @@ export function describeRequesterTasks(request: RequestRecord, needs: readonly P
   const misses = (kind: PolicyNeed['kind']) => needs.some((need) => need.kind === kind);
   const tasks: string[] = [];
   if (misses('typed-confirmation')) tasks.push(`confirm by typing ${confirmationWord(request)}`);
-  else if (misses('confirmation')) tasks.push('confirm');
+  else if (misses('confirmation'))
+    tasks.push(needsSenderStopped(request.plan) ? 'confirm that the sender is stopped' : 'confirm');
   if (misses('reason')) tasks.push('give a reason');
   if (whoseFactor(needs) === 'requester') tasks.push('use the second factor');
   if (misses('proof')) tasks.push(PROVE);

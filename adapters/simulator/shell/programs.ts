@@ -5,6 +5,7 @@ import { configFileText } from '../api/file-restore.ts';
 import { nodesVisibleFrom } from '../cluster/quorum.ts';
 import { keepConfig } from '../node-program/set-aside.ts';
 import type { Simulator } from '../simulator.ts';
+import { sentVolumesOf } from '../systems/sent-snapshots.ts';
 
 /** What root's programs on a simulated node print, and their exit code. Most ask the API of their node, as the real ones do. */
 
@@ -268,8 +269,25 @@ const haManager: Program = (args, context) => {
   return callApiAndWait(context, 'PUT', `/cluster/ha/resources/${words[1]}`, options);
 };
 
-/** Lists the snapshots on the node, whatever the arguments are. */
-const zfs: Program = (_args, { simulator: { disks, world }, node }) => {
+/** Holds or releases a snapshot of a copy that a job has sent. */
+function holdSnapshot(
+  [verb, _tag, snapshot = '']: readonly string[],
+  { simulator, node }: ProgramContext,
+): ProgramOutput {
+  const sent = sentVolumesOf(simulator.world).find(
+    (one) => one.node === node && snapshot.startsWith(`${one.dataset}@`),
+  );
+  if (!sent) return failed(`cannot ${verb} '${snapshot}': dataset does not exist`, 1);
+  sent.isHeld = verb === 'hold';
+  return {};
+}
+
+/** Apart from holds and clones it lists the snapshots on the node, whatever the arguments are. */
+const zfs: Program = (args, context) => {
+  if (args[0] === 'hold' || args[0] === 'release') return holdSnapshot(args, context);
+  if (args[0] === 'clone') return failed('zfs clone: not simulated, so nothing was run', 127);
+  const { disks, world } = context.simulator;
+  const { node } = context;
   const localDisks = [...world.state.guests.keys()].flatMap((vmid) => disks.on(node, vmid));
   const lines = localDisks.flatMap((disk) =>
     disk.snapshots.map(({ name, at }) => `${new Date(toMs(at)).toUTCString()}  rpool/data/${disk.name}@${name}`),

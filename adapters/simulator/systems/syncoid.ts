@@ -6,6 +6,7 @@ import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
 import { mayTouch, parseVmidRange } from '../node-program/vmid-ranges.ts';
 import type { FactsQuestions } from './question.ts';
+import { sentVolumesOf } from './sent-snapshots.ts';
 
 /** Sanoid takes a snapshot of some guests every hour, and syncoid sends it to another node. Times: epoch seconds. */
 
@@ -70,6 +71,21 @@ function datasetFacts(name: string, node: string, sourceDataset: string, until: 
   return { name, id: guidOf(`${node} ${name}`), series };
 }
 
+/** Those of a job between two installations. */
+const sentDatasets = (world: World, node: string) =>
+  sentVolumesOf(world)
+    .filter((sent) => sent.node === node)
+    .map(({ dataset: name, id, snapshots }) => ({
+      ...{ name, id, newest: snapshots[0]?.guid, unchanged: false },
+      series: {
+        'syncoid_--:::': snapshots
+          .slice(0, 4)
+          .map(({ guid, at }) => `${guid}@${at}`)
+          .join(' '),
+      },
+      older: snapshots.map(({ guid }) => guid).join(' '),
+    }));
+
 export const copiesQuestions: FactsQuestions = {
   copies: {
     answer({ world, node }, _fields, config) {
@@ -95,7 +111,7 @@ export const copiesQuestions: FactsQuestions = {
       const suspended = [...(world.node(node).pools ?? [])]
         .filter(([, health]) => health === 'SUSPENDED')
         .map(([pool]) => pool);
-      const datasets = [...originals, ...received].filter(
+      const datasets = [...originals, ...received, ...sentDatasets(world, node)].filter(
         ({ name }) => !suspended.some((pool) => `${name}/`.startsWith(`${pool}/`)),
       );
       return { state: 'ok', facts: { vmids: config.vmids.map(parseVmidRange), suspended, guests, datasets } };

@@ -175,6 +175,13 @@ export const GUESTS = {
       'It goes back to its own disks, or somebody starts or destroys it.',
     ],
   ],
+  'sender-may-return': [
+    [
+      'A standby was started on a ZFS copy, which the next run of its job would roll back. This mentions nobody.',
+      'warning',
+      'Somebody marks it as done, or the guest has left those disks.',
+    ],
+  ],
   'guest-beside-copy': [
     [
       'A restored copy runs connected, and its original may start when its node returns.',

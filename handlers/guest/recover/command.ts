@@ -17,7 +17,7 @@ import { RUNNING_STATES, type RunRecord } from '../../../src/core/plans/request.
 import { GUEST_NOUN, GUEST_WORD } from '../../../src/core/pve/type-words.ts';
 import { describeUncheckedReceive, uncheckedReceiveLines } from '../../../src/core/pve/unfinished-receive.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
-import { codeBlock, inDetails } from '../../../src/core/text/folded.ts';
+import { inDetails } from '../../../src/core/text/folded.ts';
 import { verbatim } from '../../../src/core/text/parts.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { recoverByHand } from '../../operations/by-hand/guests.ts';
@@ -144,16 +144,15 @@ function preview(plan: Plan<RecoverIntent>): PlanPreview {
   const age = plan.observations.find(({ label }) => label === `Disks on ${to}`);
   const whyOff = noDisksOn ? undefined : cardText`${from} counts as off. ${verbatim(proof)}`;
   const ofRestore = isFromBackup(plan) ? restoreDetails(plan) : [];
-  const forRoot = plan.observations.filter(({ isShell }) => isShell);
-  if (forRoot.length > 0) lines.push('Root can restore it whole instead, with the line in Details.');
-  const blocks = forRoot.map(({ label, value }) => codeBlock(`# ${label}:`, value));
-  const isSaid = (fact: Fact) => fact === age || fact.isShell || fact.value === proof || fact.label === BACKUP_AGE;
+  if (plan.observations.some(({ isShell, stands }) => isShell && stands === 'in-summary'))
+    lines.push('Root can restore it whole instead, with the line in Details.');
+  const isSaid = (fact: Fact) => fact === age || fact.value === proof || fact.label === BACKUP_AGE;
   const card = previewCard(plan, [...lines, ...ofHa.lines], {
     summary: lostPool ? `${proof}.` : whyOff,
     lead: describeChoice(plan),
     dangers: [...dangers, ...ofHa.dangers],
     facts: plan.observations.filter((fact) => !isSaid(fact)),
-    details: [...ofRestore, ...(jobs.length > 0 ? [paused] : []), ...unchecked, ...blocks],
+    details: [...ofRestore, ...(jobs.length > 0 ? [paused] : []), ...unchecked],
   });
   return { ...card, row: age && `${plan.target.id} ${plan.target.name} on ${to}: ${age.value}` };
 }

@@ -3,6 +3,7 @@ import type { OffNode, PlannedStep } from '../../../src/core/plans/plan.ts';
 import type { HaHold } from '../../replication/lost-changes/keep-steps.ts';
 import type { NodeSeenOff } from './proof.ts';
 import type { StartObstacles } from './start-obstacles.ts';
+import type { CopiesIntent } from './zfs-copies/newer-copy.ts';
 
 /** What people ask of `recover`, and what its plan keeps for its cards. */
 
@@ -14,6 +15,7 @@ export interface RecoveryRequest {
 }
 
 export type RecoverIntent = NodeSeenOff &
+  CopiesIntent &
   RestoreIntent & {
     readonly to: string;
     /** The guest is on this node, which lacks its disks. `from` then names the nodes that may have newer data. */

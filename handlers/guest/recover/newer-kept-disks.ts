@@ -27,6 +27,7 @@ import { guestTarget } from '../../cards/change-cards.ts';
 import { setupOfLostGuest } from './guest-config.ts';
 import type { RecoverIntent, RecoveryFrame } from './intent.ts';
 import { readLostConfig } from './restore-source.ts';
+import { copiesIntent, only } from './zfs-copies/newer-copy.ts';
 
 /** In a second outage, the disks that the first one has left on another node may be newer than the backup. */
 
@@ -94,10 +95,20 @@ export async function planFromKeptDisks(
   const until = previous?.intent.until ?? (await outage(from))?.aliveAt ?? whileOff.since;
   const present = setAsideOf(reader.name, guest, lost, until);
   const time = formatDayNear(toMs(aside.until), clock.now(), zone);
+  const copied = copiesIntent(guest, aside.until, context);
   return {
     target: guestTarget(guest, { identity: setup.mac }),
     title: `Start ${guestLabel(guest)} on ${to} instead of ${from}`,
-    intent: { from, to, ...proven, copy: aside.until, until, replication: jobs.map(({ id }) => id).sort(), lock: null },
+    intent: {
+      from,
+      to,
+      ...proven,
+      copy: aside.until,
+      until,
+      replication: jobs.map(({ id }) => id).sort(),
+      lock: null,
+      ...copied,
+    },
     guards: [`kept:${to}`],
     observations: [
       { label: `Why ${from} is off`, value: proven.proof, stands: 'in-summary' },
@@ -106,7 +117,7 @@ export async function planFromKeptDisks(
     risks: [
       {
         code: 'older-copy',
-        says: `What it has written since ${time} is missing. Only ${from} has it.`,
+        says: `What it has written since ${time} is missing. ${only(copied)}${from} has it.`,
         claims: [keptOn(from, { vmid, since: aside.until })],
       },
     ],

@@ -194,7 +194,7 @@ export async function chooseCopy(
     .map(({ target }) => target)
     .filter((name) => name !== from && !copies.some(({ node }) => node === name));
   const says = [...new Set(unread)].map((name) => `${name} may have a newer copy: it cannot be checked now.`);
-  if (lacking.hasOtherWay) says.push(lacking.newerData);
+  if (lacking.hasOtherWay && lacking.newerData) says.push(lacking.newerData);
   return {
     ...lacking,
     isReplicated: jobs.length > 0,
@@ -212,11 +212,8 @@ function describeNoCopy(guest: Guest, possible: readonly GuestReplica[], context
       needs: [from],
       otherwise: cardText`${asCode('{root}recovery plan')} says what to type.`,
     };
-    return {
-      refusal,
-      hasOtherWay: true,
-      newerData: 'Its copy by zfs send may be newer. It can be started only by hand.',
-    };
+    // The plan of a restore compares that copy with its backup.
+    return { refusal, hasOtherWay: true, newerData: undefined };
   }
   const lacks = possible.map(({ node, missing }) => `${node} lacks ${missing.join(', ')}`);
   const why = `No other node has a copy of all its disks: ${lacks.join('; ')}`;

@@ -30,6 +30,8 @@ export interface RestoreStepsFrame {
   readonly mayNotStart?: boolean;
   /** HA ignores the guest afterwards. */
   readonly staysIgnored?: boolean | undefined;
+  /** A ZFS copy has some of what only the old disks would have otherwise. */
+  readonly isCopied?: true | undefined;
   /** These steps come right before the start. */
   readonly beforeStart?: readonly PlannedStep[] | undefined;
 }
@@ -43,7 +45,7 @@ export type StepsChoice = Pick<
 export function recoveryRestoreSteps(
   guest: Guest,
   chosen: StepsChoice,
-  { aside, setAsideOn, whileOff, beforeStart = [], mayNotStart, staysIgnored }: RestoreStepsFrame,
+  { aside, setAsideOn, whileOff, beforeStart = [], isCopied, mayNotStart, staysIgnored }: RestoreStepsFrame,
   context: Pick<PlanContext, 'asker' | 'zone'>,
 ): readonly PlannedStep[] {
   const { archived, backup, drives, lacks, lost, oldDriveRemoval, place, reattached } = chosen;
@@ -58,6 +60,7 @@ export function recoveryRestoreSteps(
   const contents = keptContentsStep(aside, {
     ...contentsBesideBackup(kept, backup, archived),
     ...lack,
+    ...(isCopied && { isCopied }),
     ...(staysIgnored && { isIgnoredByHa: true }),
   });
   const attachments = reattached.map((key) => reattachDiskStep(restored, { key, line: lost.config[key] ?? '' }, true));

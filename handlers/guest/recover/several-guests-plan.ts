@@ -12,6 +12,7 @@ import { joinText, verbatim, vmidAndName } from '../../../src/core/text/parts.ts
 import type { RecoverIntent } from './intent.ts';
 import { leftOutOutcomes, rootBlocksOf } from './left-out-guests.ts';
 import { describeDuration, describeWaiting, guestOf, isFromBackup, proofOption } from './restore-cards.ts';
+import { newerCopyDangers, only } from './zfs-copies/newer-copy.ts';
 
 /** The plan of a recovery of several guests says each consequence once, and has one row for each source. */
 
@@ -36,7 +37,11 @@ export function previewOfRecoveries(plans: readonly Recovery[], request: JointRe
   return {
     lead: lead?.join(' '),
     summary: describeProofs(plans),
-    dangers: [...offDangers(plans), ...lossDangers(plans, lead ? undefined : worst)],
+    dangers: [
+      ...offDangers(plans),
+      ...lossDangers(plans, lead ? undefined : worst),
+      ...newerCopyDangers(plans, request),
+    ],
     saysForAll: ['destroys-data', 'older-copy'],
     rows: comebackRows(comebacks, request, offNodeOfPlans(plans)),
     offers: restores.length > 0 ? offersWithoutRestores(plans) : [],
@@ -112,10 +117,11 @@ function lossDangers(plans: readonly Recovery[], worst: string | undefined): rea
     }),
   );
   const subject = losing.length === plans.length ? describeAll(plans) : 'Guests that start from a copy lack their';
+  const whose = `${only(...losing.map(({ intent }) => intent))}${[...holders].join(' or ')}`;
   const sentences = [
     `${subject} latest data${losing.some(isFromBackup) ? ' and settings' : ''}.`,
     worst,
-    holders.size > 0 && `Only ${[...holders].join(' or ')} may still have what is missing.`,
+    holders.size > 0 && `${whose.replace(/^the /, 'The ')} may still have what is missing.`,
   ];
   return [{ code: 'older-copy', says: sentences.filter(Boolean).join(' ') }];
 }

@@ -23,6 +23,7 @@ import { leftOutOutcomes, rootBlocksOf } from './left-out-guests.ts';
 import { failedStartCard, repairLines, unlockAdvice } from './not-started.ts';
 import { failedRestoreCard, guestOf, isFromBackup, resultLines } from './restore-cards.ts';
 import { offersForWaitingGuests } from './waiting-guests.ts';
+import { only } from './zfs-copies/newer-copy.ts';
 
 /** The result of a recovery of several guests says which run and which are down, who has what they lost, and one step. */
 
@@ -111,7 +112,10 @@ function describeOldDisks(done: readonly Member[]) {
   const kept = isBrief ? copies.map((copy) => ({ ...copy, name: nameOf(copy.vmid) })) : [];
   const running = done.filter((member) => outcomeOfRecovery(member).outcome.is === 'runs').length;
   return {
-    lines: [...keptLines(onRestores, kept, running), ...lines.filter((line) => !adviceOf(line))],
+    lines: [
+      ...keptLines(onRestores, kept, running, only(...plans.map(({ intent }) => intent))),
+      ...lines.filter((line) => !adviceOf(line)),
+    ],
     step: lines.find(adviceOf),
     isAtRisk: card?.tone === 'warning' || code !== undefined || lines.some(ordersNodeOff),
     details,
@@ -123,7 +127,12 @@ const ordersNodeOff = (line: CardText): boolean => rejoinClaimsOf(line).some(({ 
 
 type KeptGuest = Pick<JudgedCopy, 'vmid' | 'name' | 'node'>;
 
-function keptLines(restored: readonly KeptGuest[], copies: readonly JudgedCopy[], running: number): CardText[] {
+function keptLines(
+  restored: readonly KeptGuest[],
+  copies: readonly JudgedCopy[],
+  running: number,
+  opening: string,
+): CardText[] {
   return [...Map.groupBy<string, KeptGuest>([...restored, ...copies], ({ node }) => node)].map(([node, guests]) => {
     const claims = copies
       .filter((copy) => copy.node === node)
@@ -132,7 +141,7 @@ function keptLines(restored: readonly KeptGuest[], copies: readonly JudgedCopy[]
       guests.length === running && running > 1
         ? 'the recovered guests'
         : namesOfGuests(guests.toSorted((a, b) => a.vmid - b.vmid));
-    return cardText`Only ${node} has the changes that ${whose} lost. ${{ says: 'It keeps them', claims }}, if its disks are intact.`;
+    return cardText`${opening}${node} has the changes that ${whose} lost. ${{ says: 'It keeps them', claims }}, if its disks are intact.`;
   });
 }
 

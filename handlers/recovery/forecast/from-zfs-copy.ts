@@ -1,18 +1,19 @@
 import { toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { notAMemberLine } from '../../../src/core/pve/guest-config.ts';
+import { isNewerThanBackups } from '../../../src/core/recovery/judge-comeback.ts';
+import type { ChosenCopy } from '../../../src/core/recovery/sent-copy.ts';
 import {
   type CopiedDisk,
   copiedDisks,
-  type DiskCopy,
   describeMissingCopies,
   wereCopiesSearched,
 } from '../../../src/core/systems/zfs-copies.ts';
 import { formatDateAndTime } from '../../../src/core/text/format.ts';
-import { quoteForShell } from '../../../src/core/text/shell-word.ts';
 import { arrivingRestarted } from '../../guest/placement/arrival.ts';
 import { checkCanRunOn } from '../../guest/placement/can-run.ts';
 import { linesToMoveInHa, linesToStart } from '../../guest/recover/by-hand.ts';
+import { BEFORE_CLONING, linesToStartFromClones, poolOf } from '../../guest/recover/zfs-copies/clone-lines.ts';
 import type { FailoverFacts } from '../../ha/survival/ha-forecast.ts';
 import type { RecoveryGuest, RecoveryState } from './cluster-state.ts';
 import { linesToKeepOldDisks } from './old-disks.ts';
@@ -24,6 +25,8 @@ interface Survivors {
   /** The nodes that are left, the emptiest first. */
   readonly targets: readonly string[];
   readonly down: readonly string[];
+  /** The guest's backups that outlive the failure. */
+  readonly backups: readonly { readonly at: number }[];
 }
 
 interface Start {
@@ -32,13 +35,6 @@ interface Start {
   readonly copy: string;
   readonly doubts: readonly Pick<PlanDanger, 'says'>[];
 }
-
-interface ChosenCopy {
-  readonly disk: CopiedDisk;
-  readonly copy: DiskCopy;
-}
-
-const STOP_THE_JOB = { says: 'First switch off the job that sends this copy.' };
 
 /** It is undefined where the guest has no such copy at all. */
 export function startFromZfsCopy(
@@ -60,13 +56,15 @@ export function startFromZfsCopy(
   }
   if (chosen.length === 0) return undefined;
   const where = describeCopies(chosen);
-  const copyMade = formatDateAndTime(toMs(Math.min(...chosen.map(({ copy }) => copy.at))), state.zone);
+  const sentAt = Math.min(...chosen.map(({ copy }) => copy.at));
+  const copyMade = formatDateAndTime(toMs(sentAt), state.zone);
   const withoutCopy = disks.filter(({ copies }) => copies.length === 0);
   if (withoutCopy.length > 0)
     return {
       why: `there is ${describeMissingCopies(withoutCopy, wereCopiesSearched(detail, state.sent))}; the rest has a ${where}`,
       copyMade,
     };
+  if (!isNewerThanBackups(sentAt, survivors.backups)) return { why: `its backup is newer than its ${where}`, copyMade };
   const holders = chosen.map(({ copy }) => copy.host).filter((host) => targets.includes(host));
   const candidates = replica ? [replica] : [...holders, ...targets];
   const to = candidates.find((node) => canStartOn(node, member, disks, survivors));
@@ -79,13 +77,15 @@ export function startFromZfsCopy(
     home && !state.disarmed
       ? linesToMoveInHa(detail, to, linesToKeepOldDisks(member, [to], state))
       : linesToStart({ vmid, type, from, to, jobs }).slice(1);
-  const brought = new Set(chosen.flatMap((candidate) => linesToBring(candidate, to, pool, state)));
+  const addressOf = (host: string) =>
+    state.sent?.outside[host] ?? state.membership.members.find(({ name }) => name === host)?.address ?? host;
+  const lines = linesToStartFromClones(detail, chosen, { to, start, pool, addressOf });
   const unknown = chosen.find(({ copy }) => copy.unknown)?.copy.unknown;
-  const doubts = [STOP_THE_JOB];
+  const doubts = [{ says: `${BEFORE_CLONING}.` }];
   if (unknown) doubts.push({ says: `Not seen now: ${unknown}.` });
   const isLate = chosen.some(({ copy }) => copy.until < toSeconds(state.at));
   const copy = `${where}, made ${copyMade}${isLate ? ', late' : ''}`;
-  return { to, lines: [notAMemberLine(from), ...brought, ...start], copy, doubts };
+  return { to, lines: [notAMemberLine(from), ...lines], copy, doubts };
 }
 
 function describeCopies(chosen: readonly ChosenCopy[]): string {
@@ -96,7 +96,6 @@ function describeCopies(chosen: readonly ChosenCopy[]): string {
 }
 
 const isBindMount = ({ source }: CopiedDisk): boolean => source.startsWith('/');
-const poolOf = (dataset: string): string => dataset.replace(/\/.*/, '');
 
 /** Returns the pool of the guest's own volumes, which the node that starts it has too. */
 function poolFor(guest: RecoveryGuest['detail'], { sent }: RecoveryState): string | undefined {
@@ -119,40 +118,4 @@ function canStartOn(
   if (unread) return true;
   const { against } = checkCanRunOn(arrivingRestarted(detail, false), node, holdings);
   return against.every(({ code }) => disks.some(({ key }) => code === `mount:${key}`));
-}
-
-/**
- * Puts the newest snapshot of a copy where the guest's config expects the disk, and leaves the copy as it is. Within one
- * pool a clone does that at once. Nothing is overwritten: the line fails where a data set of that name exists.
- */
-function linesToBring({ disk, copy }: ChosenCopy, to: string, pool: string, state: RecoveryState): readonly string[] {
-  const { dataset = '', mountpoint } = disk;
-  const isHere = copy.host === to;
-  if (isHere && copy.dataset === dataset) return [];
-  const targetPool = isHere ? poolOf(copy.dataset) : pool;
-  const target = mountpoint ? `${targetPool}/recovered-${dataset.replaceAll('/', '-')}` : dataset;
-  const properties: string[] = [];
-  // Proxmox gives these to the disks of containers, and syncoid sends no properties unless it is asked to.
-  if (/\/(sub|base)vol-[^/]+$/.test(dataset) || mountpoint) properties.push('acltype=posixacl', 'xattr=sa');
-  if (mountpoint) properties.push(`mountpoint=${mountpoint}`);
-  const options = properties.flatMap((property) => ['-o', quoteForShell(property)]);
-  const newest = `"$(zfs list -H -t snapshot -s createtxg -o name ${quoteForShell(copy.dataset)} | tail -n 1)"`;
-  let line: string;
-  if (isHere && poolOf(copy.dataset) === poolOf(target)) {
-    line = ['zfs clone', ...options, newest, quoteForShell(target)].join(' ');
-  } else {
-    const send = `zfs send ${newest}`;
-    const receive = ['zfs receive', ...options, quoteForShell(target)].join(' ');
-    line = `${isHere ? send : overSsh(send, copy.host, state)} | ${receive}`;
-  }
-  if (!mountpoint) return [line];
-  // Several containers may mount the same data set. What the node has mounted there itself must not be covered.
-  return [
-    `{ zfs list ${quoteForShell(target)} 2>/dev/null || { ! mountpoint ${quoteForShell(mountpoint)} && ${line}; }; }`,
-  ];
-}
-
-function overSsh(command: string, host: string, { sent, membership }: RecoveryState): string {
-  const address = sent?.outside[host] ?? membership.members.find(({ name }) => name === host)?.address ?? host;
-  return `ssh ${quoteForShell(`root@${address}`)} ${quoteForShell(command)}`;
 }

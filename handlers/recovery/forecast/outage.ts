@@ -193,7 +193,7 @@ interface Failure {
 function fateOf(member: RecoveryGuest, after: AfterFailure, down: readonly string[], state: RecoveryState) {
   const { holdings, freeMemory, lostStorage } = after;
   let path = pathOf(member, holdings, freeMemory, state.disarmed);
-  if (path.kind === 'stuck' && !lostStorage) path = pathWithZfsCopy(path, holdings, freeMemory, down, state);
+  if (path.kind === 'stuck' && !lostStorage) path = pathWithZfsCopy(path, after, down, state);
   const { comeback, place } = forecastComeback(member, startOf(path), after, state);
   if (path.kind === 'stuck') {
     const fate: Fate = { ...path, comeback, ...restoreByHand(path, comeback, place) };
@@ -294,14 +294,18 @@ const isAboutDisks = (lack: Lack | undefined): boolean =>
 /** A guest that no replica of Proxmox helps may still have a copy by syncoid or zfs send. */
 function pathWithZfsCopy(
   stuck: StuckPath,
-  holdings: FailoverFacts,
-  freeMemory: ReadonlyMap<string, number>,
+  { downServers, freeMemory, holdings }: AfterFailure,
   down: readonly string[],
   state: RecoveryState,
 ): Path {
   const { member, lacksCopy } = stuck;
   const targets = emptiestFirst(holdings.nodes.filter(haStartsGuestsOn).map(nameOf), freeMemory);
-  const found = startFromZfsCopy(member, { holdings, targets, down }, state);
+  const isLost = (storage: string) =>
+    downServers.some(({ comesBack, server }) => server.storage === storage && !comesBack);
+  const backups = member.backups.filter(
+    ({ attachedTo = '', storage }) => !down.includes(attachedTo) && !isLost(storage),
+  );
+  const found = startFromZfsCopy(member, { holdings, targets, down, backups }, state);
   if (found && 'lines' in found) return { kind: 'hand', member, isSent: true, ...found };
   if (found) return { ...stuck, ...found };
   if (!lacksCopy || wereCopiesSearched(member.detail, state.sent)) return stuck;

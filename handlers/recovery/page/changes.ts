@@ -39,7 +39,10 @@ export async function recoveryEntries({ state, nodes }: RecoveryPlan): Promise<R
       `Spare ${spare.cluster}`,
       {
         says: spare.stuck ? `it takes all but ${spare.stuck.length} of the running guests` : 'not checked',
-        mark: hashLines(spare.stuck?.map(({ guest }) => String(guest.vmid)) ?? []),
+        mark: hashLines([
+          ...(spare.stuck ?? []).map(({ guest }) => String(guest.vmid)),
+          ...(spare.copies ?? []).map(({ way }) => JSON.stringify(way)),
+        ]),
       },
     ]),
     ...systemRecoveryNotes(state.systems).map(({ title, recovery }) => [

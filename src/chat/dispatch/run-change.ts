@@ -7,6 +7,7 @@ import { Failed, fail } from '../../core/failure.ts';
 import { NOT_STARTED_STATES } from '../../core/plans/request.ts';
 import { selectionOf } from '../../core/plans/some-guests.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
+import { holdsNumbersOf } from '../../requests/alternatives.ts';
 import { draftRequest } from '../../requests/draft.ts';
 import { plannedVmids } from '../../requests/plan-for-guests.ts';
 import { refusalOfMembers } from '../../requests/refused-part.ts';
@@ -47,6 +48,7 @@ export async function runChangeCommand(
   const isForAll = command.spansClusters && options[CLUSTER_OPTION]?.toLowerCase() === ALL_CLUSTERS;
   if (asked.cluster !== undefined && clusters.size > 1 && !isForAll) options[CLUSTER_OPTION] = asked.cluster;
   await assertBelowWaitingLimit(asked, command, tools.parts);
+  await freeNumbersOfParent(command, asked, tools.parts);
   const reply = asked.isFromButton ? undefined : ask.reply;
   const submitter = { person, actor: ask.actor, place: ask.place, reply, offeredBy: asked.offeredBy };
   await againIfReservationLost(async () => {
@@ -82,6 +84,20 @@ export async function runChangeCommand(
     if (verdict.answer !== 'denied') throw await withWorkingOffers(error, command, asked, tools.parts);
     await refuseByPolicy(asked, verdict, tools.parts);
   });
+}
+
+async function freeNumbersOfParent(
+  { name }: ChangeCommand,
+  { cluster = '', offeredBy, parsed, person }: CommandInvocation,
+  { requests, store }: ChatParts,
+): Promise<void> {
+  const { from, vmid = '' } = parsed.options;
+  const parent = offeredBy === undefined || from === undefined ? undefined : await store.request(offeredBy);
+  if (!parent) return;
+  const members = vmid.split(',').map((id) => ({ target: { kind: 'guest', id, name: id } as const }));
+  const plan = { target: parent.plan.target, members };
+  if (holdsNumbersOf(parent, { cluster, command: name, requester: person.id, plan }))
+    await requests.cancel(parent.id, person.id, [], 'the backups were chosen instead');
 }
 
 async function withWorkingOffers(

@@ -12,7 +12,7 @@ import {
 import { Failed, fail, failure, unlessFailed } from '../../core/failure.ts';
 import { findSignOfCluster } from '../../core/pve/sign-of-life.ts';
 import { isAttachedDisk } from '../../core/pve/volumes.ts';
-import { findSpares, recoverOnSpareOffer } from '../../core/recovery/lost-cluster.ts';
+import { findCopiesOnSpare, findSpares, recoverOnSpareOffer } from '../../core/recovery/lost-cluster.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { WAS_NOT_RUN } from '../../core/text/common-words.ts';
 import { briefList } from '../../core/text/say-once.ts';
@@ -113,9 +113,12 @@ async function assertNotLostItself(
   const nodes = seen.nodes.map((node) => node.name);
   if (await findSignOfCluster(nodes, view, parts.planning.nodes(name))) return;
   const vmid = namesWholeCluster(seen, terms) ? name : terms.join();
+  const hasCopies = spares.some((spare) => findCopiesOnSpare(name, spare, parts.memories).size > 0);
   const refusal = failure('unavailable', {
     what: `${NOT_RUN}: no node of ${name} answers`,
-    why: `Its guests can come back only in another cluster, from their backups. These are read by ${spares.join(', ')}`,
+    why: hasCopies
+      ? `Its guests can come back only in another cluster, from their backups or ZFS copies: on ${spares.join(', ')}`
+      : `Its guests can come back only in another cluster, from their backups. These are read by ${spares.join(', ')}`,
     next: cardText`check that ${nodes.join(', ')} ${nodes.length > 1 ? 'are' : 'is'} off, then: ${asCode(`{root}recover ${vmid} cluster:${spares[0] ?? ''} seen:"…"`)}`,
   });
   const offers = spares.slice(0, MOST_SPARES).map((spare) => recoverOnSpareOffer(name, spare, spare, vmid));

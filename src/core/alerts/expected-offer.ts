@@ -18,7 +18,7 @@ function expectedLabelOf(alert: Incident): string {
 /** These alerts ask for work that the bot cannot see, so a person says that it is over. */
 export function titleOfMarking(alert: Incident): string | undefined {
   if (alert.kind === 'disk-in-doubt') return 'Mark as checked';
-  return alert.kind === 'bot-trouble' && isAboutPastEvent(alert) ? 'Mark as done' : undefined;
+  return isKind(alert.kind, 'bot-trouble', 'sender-may-return') && isAboutPastEvent(alert) ? 'Mark as done' : undefined;
 }
 
 /** The button with which a person accepts an alert, if there is anything to accept. A past event has no end to ask for. */

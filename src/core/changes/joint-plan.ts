@@ -148,7 +148,7 @@ function planMembers(members: readonly MemberRequest[], context: PlanContext, ch
     const draft: ChangeCommand['plan'] = async (...given) => {
       try {
         const body = await command.plan(...given);
-        isRestore = isFromBackup(body);
+        isRestore = takesTurnOfRestore(body);
         drafted.resolve(changesOfPlan(body));
         return body;
       } finally {
@@ -169,6 +169,10 @@ function planMembers(members: readonly MemberRequest[], context: PlanContext, ch
 
 const isFromBackup = ({ recovery }: Pick<Plan, 'recovery'>): boolean => recovery?.source === 'backup';
 
+/** On a spare, standbys and restores have one start order, and a refusal of either leaves only that guest out. */
+const takesTurnOfRestore = (plan: Pick<Plan, 'recovery'>): boolean =>
+  isFromBackup(plan) || plan.recovery?.source === 'standby';
+
 const isOnline = async (node: string | undefined, { everything }: PlanContext): Promise<boolean> =>
   (await everything.nodes()).some(({ name, online }) => name === node && online);
 
@@ -176,8 +180,9 @@ const mayNotFit = ({ risks }: Plan): boolean => risks.some(({ code }) => code ==
 
 /** A recovery restores guests after all others: by start order, and the small ones first. A list begins with those that fit. */
 function compareRestores(a: Plan, b: Plan): number {
-  if (!isFromBackup(a) && !isFromBackup(b)) return Number(mayNotFit(a)) - Number(mayNotFit(b));
-  if (!isFromBackup(a) || !isFromBackup(b)) return Number(isFromBackup(a)) - Number(isFromBackup(b));
+  const [isOne, isOther] = [takesTurnOfRestore(a), takesTurnOfRestore(b)];
+  if (!isOne && !isOther) return Number(mayNotFit(a)) - Number(mayNotFit(b));
+  if (!isOne || !isOther) return Number(isOne) - Number(isOther);
   const orderOf = ({ recovery }: Plan) => recovery?.startOrder ?? Number.MAX_SAFE_INTEGER;
   return orderOf(a) - orderOf(b) || expectedSecondsOf(a) - expectedSecondsOf(b);
 }

@@ -25,6 +25,10 @@ const keptContentsSchema = z.object({
   hasGoneOn: z.boolean().optional(),
   /** A restore has made the kept disks, and the guest went back to its earlier ones without having run on them. */
   isNeverUsed: z.boolean().optional(),
+  /** They are a standby's, and have the guest's data of this time, which is newer than the backup that was restored. */
+  standbyAt: z.number().optional(),
+  /** A ZFS copy has some of what came after `since`. */
+  isCopied: z.boolean().optional(),
 });
 export type KeptContents = z.infer<typeof keptContentsSchema>;
 

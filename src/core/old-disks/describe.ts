@@ -46,7 +46,7 @@ const SINCE_RESTORE = {
 function describeAlike(disks: readonly OldDisk[], sayTime: SayTime): CardText {
   const [first] = disks;
   if (!first) return '';
-  const { holds, type, until, vmid } = first;
+  const { holds, isCopied, type, until, vmid } = first;
   const names = { says: disks.map(({ volid }) => volid).join(', '), claims: oldDiskClaims(disks, 'kept') };
   const [is, has, it] = disks.length > 1 ? ['are', 'have', 'them'] : ['is', 'has', 'it'];
   const toEnd = until === undefined ? '' : cardText` until ${sayTime(until)}`;
@@ -55,11 +55,13 @@ function describeAlike(disks: readonly OldDisk[], sayTime: SayTime): CardText {
   switch (holds.kind) {
     case 'only-copy':
       return cardText`${names} ${is} the only copy of its data${toEnd}: no backup holds ${it}.`;
+    case 'standby':
+      return cardText`${names} of its standby ${has} its data of ${sayTime(holds.at)} or later, which the restored backup lacked.`;
     case 'last-hours':
     case 'newest':
     case 'maybe-newest': {
       const from = holds.since === undefined ? 'its backup (time unknown)' : sayTime(holds.since);
-      return cardText`Only ${names} ${has} what it wrote from ${from}${toEnd}${excluded('and')}.${SINCE_RESTORE[holds.kind]}`;
+      return cardText`${isCopied ? '' : 'Only '}${names} ${has} what it wrote from ${from}${toEnd}${excluded('and')}.${SINCE_RESTORE[holds.kind]}`;
     }
     case 'saved':
       return cardText`The backup that followed its shutdown holds ${names}${excluded('except')}.`;

@@ -31,6 +31,8 @@ export interface GuestlessDiskEvidence {
 export type OldDiskData =
   /** No backup holds this disk. */
   | { readonly kind: 'only-copy' }
+  /** It is a standby's, with data of `at`. The guest went on from an older backup. */
+  | { readonly kind: 'standby'; readonly at: number }
   /** Only what was written after `since` is nowhere else. That time may be unknown. */
   | { readonly kind: 'last-hours'; readonly since: number | undefined }
   /** The same, and the guest has not run since its restore, or is not known to have. */
@@ -55,16 +57,27 @@ export interface OldDisk {
   /** The guest ran on it until then, in epoch seconds. */
   readonly until?: number;
   readonly holds: OldDiskData;
+  /** A ZFS copy has some of its last hours too. */
+  readonly isCopied?: true;
 }
 
 export function judgeOldDisk(evidence: KeptDiskEvidence | GuestlessDiskEvidence): OldDisk {
   const { volid } = evidence;
   if (!('aside' in evidence)) return { volid, vmid: evidence.vmid, holds: dataOfGuestlessDisk(evidence) };
   const { vmid, type, name, until } = evidence.aside;
-  return { volid, vmid, type, name, until, holds: dataOfKeptDisk(evidence) };
+  return {
+    volid,
+    vmid,
+    type,
+    name,
+    until,
+    holds: dataOfKeptDisk(evidence),
+    ...(evidence.contents?.isCopied && { isCopied: true }),
+  };
 }
 
 function dataOfKeptDisk({ volid, aside, contents, otherCopy, goneOn, neverRan }: KeptDiskEvidence): OldDiskData {
+  if (contents?.standbyAt !== undefined) return { kind: 'standby', at: contents.standbyAt };
   if (contents?.unsaved.includes(volid) && !contents.isNeverUsed) return { kind: 'only-copy' };
   if (otherCopy === 'none') return { kind: 'only-copy' };
   const isSaved = isSavedAfterShutdown(aside, contents);

@@ -32,12 +32,12 @@ export function freeKeptDiskBlock(kept: KeptDisks & { readonly disks: readonly O
   return [`# To delete the old disks of ${vmid}, as root on ${node}:`, ...freeKeptDiskLines(kept, kept.disks, zone)];
 }
 
-function nameLoss({ holds, until }: OldDisk, zone: string): string {
+function nameLoss({ holds, isCopied, until }: OldDisk, zone: string): string {
   if (holds.kind === 'only-copy') return 'the only copy';
   if (holds.kind === 'saved') return 'backed up after the shutdown';
   if (holds.kind === 'never-used') return 'the guest never ran on it';
   if (holds.kind === 'newest') return 'has the newest data of the guest';
   if (holds.kind !== 'last-hours' || until === undefined) return 'may be the only copy';
   const time = (at: number) => formatDateAndTime(toMs(at), zone);
-  return `only it has the changes from ${holds.since === undefined ? 'the backup' : time(holds.since)} until ${time(until)}`;
+  return `${isCopied ? '' : 'only '}it has the changes from ${holds.since === undefined ? 'the backup' : time(holds.since)} until ${time(until)}`;
 }

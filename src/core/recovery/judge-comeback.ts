@@ -30,8 +30,10 @@ export interface ComebackFacts {
   readonly sharedStorages: readonly string[];
   /** It is undefined if HA leaves the guest alone, or only moves it to a node without its disks. */
   readonly ha?: 'starts-it' | Hindrance | undefined;
-  /** The best disks that a surviving node can start it from. `sent` is a copy by zfs send. */
+  /** The best disks that a surviving node can start it from. `sent` is a copy by zfs send, and a `standby` has a config too. */
   readonly copy?: CopySource | undefined;
+  /** The time of the data in those two, in epoch seconds. They count only if no backup is as new. */
+  readonly sentAt?: number | undefined;
   /** Its newest usable backup on each storage that outlives the failure or waits for its server, the newest first. */
   readonly backups: readonly BackupAtHand[];
   /** A storage could not be listed, so `backups` may lack one. */
@@ -46,7 +48,7 @@ export interface ComebackFacts {
   readonly rights: TokenPrivileges;
 }
 
-export type CopySource = 'shared' | 'replica' | 'sent';
+export type CopySource = 'shared' | 'replica' | 'sent' | 'standby';
 
 export interface Hindrance {
   readonly why: string;
@@ -104,10 +106,14 @@ export function judgeComeback(facts: ComebackFacts): Comeback {
   if (diskServer) return waitFor(diskServer, 'A disk of it', facts);
   if (ha === 'starts-it') return { way: 'ha', source: copy };
   if (ha) return hindered(ha, 'ha');
-  if (copy) return judgeStartFromCopy(copy, facts);
+  if (copy && isNewerThanBackups(facts.sentAt ?? Infinity, facts.backups)) return judgeStartFromCopy(copy, facts);
   if (!setup) return { way: 'unknown', why: 'Its settings cannot be read' };
   return judgeRestore(setup, facts);
 }
+
+/** A job may have stalled, and a twin may be left from an earlier stay. So only the times decide. */
+export const isNewerThanBackups = (sentAt: number, backups: readonly Pick<Backup, 'at'>[]): boolean =>
+  backups.every(({ at }) => at < sentAt);
 
 const liesOn = (volume: Volume, storage: string): boolean => volume.storage === storage && isAttachedDisk(volume);
 

@@ -15,6 +15,17 @@ export interface DiskCopy {
   readonly until: number;
   /** If the copy cannot be seen now, this says why. */
   readonly unknown?: string;
+  /** The time of its newest shared snapshot, where nothing was written between that and `at`. */
+  readonly snapshotAt?: number | undefined;
+  /** On a machine outside the cluster, the configs that name it. Such a guest is a standby. */
+  readonly usedBy?: readonly CopyUser[] | undefined;
+}
+
+export interface CopyUser {
+  readonly vmid: number;
+  readonly key: string;
+  /** A volume id, or a path on that machine. */
+  readonly source: string;
 }
 
 /** A disk or bind mount that only the guest's own node has. */
@@ -47,6 +58,28 @@ export interface ZfsCopyReport {
   readonly unread: readonly string[];
   /** The address of each machine outside the cluster, by its name. */
   readonly outside: Readonly<Record<string, string>>;
+  /** Those of them that the bot reaches at the address of another cluster's node. */
+  readonly outsideNodes?: Readonly<Record<string, NodeOfCluster>> | undefined;
+}
+
+export interface NodeOfCluster {
+  /** Without it, only the name tells which node is meant. */
+  readonly cluster?: string | undefined;
+  readonly node: string;
+}
+
+/** A copy host may be called anything in the config. Unless its address tells more, it is the node of that name. */
+export const nodeOfCopyHost = (host: string, seen: Pick<ZfsCopyReport, 'outsideNodes'>): NodeOfCluster =>
+  seen.outsideNodes?.[host] ?? { node: host.replace(/\..*/, '') };
+
+export const isSameNode = (one: NodeOfCluster, other: NodeOfCluster): boolean =>
+  one.node.toLowerCase() === other.node.toLowerCase() &&
+  (one.cluster === undefined || other.cluster === undefined || one.cluster === other.cluster);
+
+/** The copies of another cluster's guests. They are for deciding: the asker may not be allowed to see that cluster. */
+export interface ForeignCopies {
+  readonly cluster: string;
+  readonly report: ZfsCopyReport;
 }
 
 /** It returns undefined if monitoring has not searched for copies. */

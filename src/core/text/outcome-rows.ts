@@ -61,6 +61,7 @@ export interface OutcomeRows {
 const COPIES = {
   backup: ['a backup', 'backups'],
   replica: ['a replica', 'replicas'],
+  standby: ['a standby', 'standbys'],
   'old-disks': ['its old disks', 'their old disks'],
 } as const;
 

@@ -1,5 +1,6 @@
 import type { GuestSetup, GuestType } from '../cluster/guests.ts';
 import { connectedCards } from '../network/network-cards.ts';
+import type { StandbyConfig } from '../recovery/sent-copy.ts';
 
 /**
  * Guests of two clusters with the same number, type and MAC address are twins: copies of one guest, as after a restore on
@@ -46,6 +47,13 @@ export interface GuestHistory {
   isUnseen?: true;
   /** It is undefined until its config has been read. */
   network?: NetworkMarks & { readonly readAt: number };
+  /** The configs outside this cluster that name ZFS copies of its disks. */
+  standbys?: readonly KnownStandby[] | undefined;
+}
+
+export interface KnownStandby extends Pick<StandbyConfig, 'cluster' | 'node' | 'vmid' | 'sentAt'> {
+  readonly volumes: readonly string[];
+  readonly isNewerThanBackups: boolean;
 }
 
 /** A backup task of the cluster. Without `vmid` it was for several guests. */

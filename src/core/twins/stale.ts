@@ -1,4 +1,5 @@
 import { DAY } from '../basics/time-units.ts';
+import { isSameNode } from '../systems/zfs-copies.ts';
 import { type GuestHistory, type GuestRun, lastRestoreOf, restoreBefore } from './history.ts';
 
 /**
@@ -19,6 +20,16 @@ export function findStaleTwin(here: Past, there: Past, at: number): StaleTwin | 
     lostHere > lostThere ? (['here', here, there] as const) : (['there', there, here] as const);
   // People may have decided for the stale twin, and have gone on working with it.
   return (lastRanAloneAt(twin, other, at) ?? 0) > Math.max(lostHere, lostThere) ? undefined : stale;
+}
+
+type Present = Past & Readonly<Pick<GuestHistory, 'node' | 'standbys'>>;
+
+/** The same for the guests themselves. A stopped standby gets the other's data, so it is not left behind. */
+export function findStaleGuest(here: Present, there: Present, at: number): StaleTwin | undefined {
+  const stale = findStaleTwin(here, there, at);
+  const [twin, other] = stale === 'here' ? [here, there] : [there, here];
+  const isStandby = other.standbys?.some((one) => one.isNewerThanBackups && isSameNode(one, twin));
+  return isStandby && twin.runs.every(({ until }) => until !== undefined) ? undefined : stale;
 }
 
 const runsUpTo = ({ runs }: Past, at: number) => runs.filter(({ from }) => from <= at);

@@ -93,7 +93,7 @@ function outcomeOfFailure(move: FailoverNews, { requests = [] }: PresentPlaces):
     const missing = missingDisksOf(move);
     if (!missing) return { guest, outcome, cause: error };
     const cause =
-      missing.copies.length > 0
+      missing.copies.length > 0 || missing.sentTo
         ? 'The disks are on other nodes.'
         : `Only ${missing.from ?? 'the old node'} has the disks.`;
     return {

@@ -8,7 +8,7 @@ import {
   mayBeTwins,
   type NetworkMarks,
 } from '../../core/twins/history.ts';
-import { findStaleTwin } from '../../core/twins/stale.ts';
+import { findStaleGuest } from '../../core/twins/stale.ts';
 import type { Twin, TwinQuestion } from '../../core/twins/twin.ts';
 
 /** Decides for a plan whether the guest that another cluster has under the same number is a twin, and whether it runs. */
@@ -44,7 +44,7 @@ export function judgeNamesake(
     node: (now ?? lastSeen).node,
     state: now ? stateNow(now) : stateLastSeen(lastSeen, history),
     isConnected: haveCommonMac(connectedMacs, network?.connectedMacs ?? connectedMacs),
-    stale: own && history && !isAccepted ? findStaleTwin(own, history, at) : undefined,
+    stale: own && history && !isAccepted ? findStaleGuest(own, history, at) : undefined,
     lastRestore: findLastRestore(own, history),
     isAccepted,
   };

@@ -4,6 +4,7 @@ import type { PolicyNeed } from '../../core/people/policy.ts';
 import { titleForApprovers } from '../../core/plans/plan-title.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import { formatSetTime } from '../../core/plans/set-time.ts';
+import { needsSenderStopped } from '../../core/recovery/sender-lines.ts';
 import type { ButtonVerb } from '../../core/store/store.ts';
 import { asCode, cardText, cardTimeNear } from '../../core/text/card-text.ts';
 import { APPROVAL_NEEDED, CANCEL_REQUEST, RUN_IT } from '../../core/text/common-words.ts';
@@ -112,6 +113,7 @@ function waitingActions(
   if (misses('confirmation', 'typed-confirmation', 'reason')) {
     // It runs at once only where nobody else has to agree.
     let label = needsApproval || request.plan.at ? 'Confirm' : RUN_IT;
+    if (needsSenderStopped(request.plan)) label = 'Confirm: sender is stopped';
     // The dots show that the button opens a form.
     if (misses('typed-confirmation', 'reason')) label += '…';
     buttons.push({ verb: 'confirm', label, style: misses('typed-confirmation') ? 'danger' : style });

@@ -33,7 +33,10 @@ export function joinContents(
     const { words = [], blocks = [] } = Object.groupBy(texts, ({ says }) =>
       blocksIn(says).length > 0 ? 'blocks' : 'words',
     );
-    return [...sayOnce(words, members.length), ...blocks.map(({ says }) => says)];
+    return [
+      ...sayOnce(words, members.length),
+      ...new Map(blocks.map(({ says }) => [cardTextAsString(says), says])).values(),
+    ];
   };
   const codes = new Set(members.flatMap(({ dangers }) => dangers.map(({ code }) => code)));
   const dangers = [...codes.difference(new Set(saysForAll))].flatMap((code) => {

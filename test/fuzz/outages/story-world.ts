@@ -15,8 +15,8 @@ import { type Clock, systemClock } from '../../../src/core/clock.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import type { StoredStep } from '../../../src/core/store/store.ts';
 import { KeyedQueue } from '../../../src/core/waiting/keyed-queue.ts';
-import { nodePrograms } from '../../integration/month/nodes.ts';
-import { PEOPLE, sshOf } from '../../support/fakes/bot-world.ts';
+import { nodePrograms, withCopyHosts } from '../../integration/month/nodes.ts';
+import { PEOPLE, sshWithCopyHosts } from '../../support/fakes/bot-world.ts';
 import { connectorFor } from '../../support/fakes/direct-reads.ts';
 import { UNLIMITED } from '../../support/fakes/no-rate-limits.ts';
 import { Channel, PLACE } from './channel.ts';
@@ -35,6 +35,8 @@ interface BotSetup {
   readonly pagerUrl?: string;
   /** The bot's other clusters, by name. */
   readonly otherClusters?: Readonly<Record<string, Simulator>>;
+  /** The nodes of this one are the copy hosts of `off`. It takes `skipsSsh`. */
+  readonly copyHost?: Simulator | undefined;
   /** The programs on the nodes are asked without SSH between, which is much cheaper. */
   readonly skipsSsh?: boolean;
 }
@@ -57,6 +59,7 @@ export abstract class StoryWorld {
   /** A story may replace it before the bot starts. */
   config: Config;
   readonly #skipsSsh: boolean;
+  readonly #copyHost: Simulator | undefined;
   readonly #pendingCalls = new PendingCalls();
   readonly #folder = mkdtempSync(join(tmpdir(), 'bascule-outage-'));
   readonly #triggers = new Set<{ readonly dueAt: number; run(): unknown }>();
@@ -69,6 +72,7 @@ export abstract class StoryWorld {
     this.simulator = simulator;
     this.clusters = new Map(Object.entries({ off: simulator, ...setup.otherClusters }));
     this.#skipsSsh = setup.skipsSsh ?? false;
+    this.#copyHost = setup.copyHost;
     this.clock = clock;
     this.channel = new Channel(this.now, this.tell, () => this.#running?.store);
     this.config = configOf(this.clusters, this.#folder, setup);
@@ -113,7 +117,9 @@ export abstract class StoryWorld {
     const ssh = [...this.clusters].flatMap(([name, simulator]) => {
       const { shell } = config.clusters[name]!;
       if (!shell) return [];
-      const transport = this.#skipsSsh ? nodePrograms(simulator) : openClusterSsh(shell, systemClock, log);
+      const transport = this.#skipsSsh
+        ? withCopyHosts(nodePrograms(simulator), name === 'off' ? this.#copyHost : undefined)
+        : openClusterSsh(shell, systemClock, log);
       return connectNodes(name, this.#pendingCalls.watchSsh(transport), clock);
     });
     const bot = assembleBot({
@@ -244,7 +250,11 @@ export abstract class StoryWorld {
   }
 }
 
-function configOf(clusters: StoryWorld['clusters'], folder: string, { onlyWatches, pbs, pagerUrl }: BotSetup): Config {
+function configOf(
+  clusters: StoryWorld['clusters'],
+  folder: string,
+  { copyHost, onlyWatches, pbs, pagerUrl }: BotSetup,
+): Config {
   const { alice, oscar, nina } = PEOPLE;
   const settingsOf = (simulator: Simulator) => ({
     urls: simulator.urls,
@@ -252,7 +262,9 @@ function configOf(clusters: StoryWorld['clusters'], folder: string, { onlyWatche
     fingerprints: [simulator.fingerprint],
     zone: 'UTC',
     alerts: [{ slack: PLACE.channel, mentions: pagerUrl ? ['here'] : [] }],
-    shell: onlyWatches ? undefined : sshOf(simulator),
+    shell: onlyWatches
+      ? undefined
+      : sshWithCopyHosts(simulator, simulator === clusters.get('off') ? copyHost : undefined),
   });
   return configSchema.parse({
     clusters: Object.fromEntries([...clusters].map(([name, simulator]) => [name, settingsOf(simulator)])),

@@ -256,6 +256,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'removed-job': 'remove-job',
   'disks-in-backup': RESTORES,
   'root-only': RESTORES,
+  'sender-returns': 'start ha-add ha-start',
   'serves-own-backup': 'replace',
   'same-address': `start reboot recover create ${RESTORES} rollback onboot address ha-add ha-start`,
   'running-twice': 'job-add job-run job-enable job-remove',

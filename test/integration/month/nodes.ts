@@ -31,3 +31,16 @@ export function nodePrograms(simulator: Simulator, isCutOff = () => false): Node
     close: async () => undefined,
   };
 }
+
+/** The same for a cluster that names the nodes of `outside` as its copy hosts. */
+export function withCopyHosts(own: NodeProgramTransport, outside: Simulator | undefined): NodeProgramTransport {
+  if (!outside) return own;
+  const other = nodePrograms(outside);
+  const of = (node: string) => (other.has(node) ? other : own);
+  return {
+    ...own,
+    has: (node) => of(node).has(node),
+    ask: (node, ...rest) => of(node).ask(node, ...rest),
+    hello: (node) => of(node).hello(node),
+  };
+}

@@ -32,6 +32,7 @@ import type { NextIdRule } from '../../../src/core/pve/next-id.ts';
 import type { BackupRetention } from '../../../src/core/pve/retention.ts';
 import { readStorageUse } from '../../../src/core/pve/volume-use.ts';
 import type { CephSummary } from '../../../src/core/systems/ceph.ts';
+import type { ZfsCopyReport } from '../../../src/core/systems/zfs-copies.ts';
 import type { Twin } from '../../../src/core/twins/twin.ts';
 import { copiedAt } from './replication-times.ts';
 
@@ -101,6 +102,8 @@ export interface FakeWorld {
   vmidsOfOtherClusters?: readonly number[];
   /** Every guest has these copies in other clusters. */
   twins?: Twin[];
+  /** The ZFS copies of the guests of another cluster, `prod`. */
+  foreignCopies?: ZfsCopyReport;
   backupLimit?: number;
   /** By node: the `exclude-path` of its vzdump.conf. */
   excludedPaths?: Record<string, readonly string[]>;
@@ -538,6 +541,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       hasGap: false,
     }),
     twinsOf: async () => world.twins ?? [],
+    foreignCopies: async () => (world.foreignCopies ? [{ cluster: 'prod', report: world.foreignCopies }] : []),
     vmidFree: async (vmid) => !world.guests.some((guest) => guest.vmid === vmid),
     vmidRefusal: async (vmid) =>
       world.guests.some((guest) => guest.vmid === vmid) ? `The number ${vmid} is taken` : undefined,

@@ -406,6 +406,11 @@ export function sshOf(simulator: Simulator) {
   return { user: simulator.sshUser, key: simulator.sshKey, nodes: Object.fromEntries(nodes) };
 }
 
+export const sshWithCopyHosts = (simulator: Simulator, outside: Simulator | undefined) => ({
+  ...sshOf(simulator),
+  ...(outside && { copyHosts: sshOf(outside).nodes }),
+});
+
 /** Time passes at its own pace, but nobody waits for seconds: every wait is cut short. */
 export const fastClock: Clock = {
   now: () => Date.now(),

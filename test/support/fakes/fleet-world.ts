@@ -17,10 +17,10 @@ import { DAY, MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
 import { type Clock, systemClock } from '../../../src/core/clock.ts';
 import type { Schedule } from '../../../src/core/commands/schedule.ts';
 import { makeLog } from '../../../src/core/log.ts';
-import { nodePrograms } from '../../integration/month/nodes.ts';
+import { nodePrograms, withCopyHosts } from '../../integration/month/nodes.ts';
 import { listen } from '../platforms/loopback.ts';
 import { type SlackMessage, startSlack } from '../platforms/slack.ts';
-import { OPS, PEOPLE, sshOf } from './bot-world.ts';
+import { OPS, PEOPLE, sshWithCopyHosts } from './bot-world.ts';
 import { UNLIMITED } from './no-rate-limits.ts';
 import { somebody } from './somebody.ts';
 import { assembleTestBot } from './test-bot.ts';
@@ -39,6 +39,8 @@ export interface SiteWorldOptions {
   readonly at: string;
   /** Merged into the settings of that cluster. */
   readonly cluster?: (name: string) => Record<string, unknown>;
+  /** By cluster, the one whose nodes it names under `shell.copyHosts`. */
+  readonly copyHosts?: Readonly<Record<string, string>>;
   /** Merged into the config, top level. */
   readonly config?: Record<string, unknown>;
   /** These schedules instead of the bot's own. */
@@ -126,7 +128,10 @@ export async function openWorldOnFleet(start: (clock: ManualClock) => Promise<Fl
       ssh: fleet.names.map((name) =>
         connectNodes(
           name,
-          nodePrograms(fleet.cluster(name), () => fleet.isCutOff(name)),
+          withCopyHosts(
+            nodePrograms(fleet.cluster(name), () => fleet.isCutOff(name)),
+            copyHostOf(name, fleet, options),
+          ),
           clock,
         ),
       ),
@@ -238,6 +243,9 @@ export async function openWorldOnFleet(start: (clock: ManualClock) => Promise<Fl
   };
 }
 
+const copyHostOf = (name: string, fleet: Fleet, { copyHosts }: SiteWorldOptions) =>
+  fleet.simulators.get(copyHosts?.[name] ?? '');
+
 function configOf(fleet: Fleet, folder: string, pagerPort: number, options: SiteWorldOptions): Config {
   const { url, token, fingerprint } = fleet.backupServer;
   const clusters = [...fleet.simulators].map(([name, simulator]) => [
@@ -247,7 +255,7 @@ function configOf(fleet: Fleet, folder: string, pagerPort: number, options: Site
       token: simulator.token('bascule@pve!operate'),
       fingerprints: [simulator.fingerprint],
       zone: 'UTC',
-      shell: sshOf(simulator),
+      shell: sshWithCopyHosts(simulator, copyHostOf(name, fleet, options)),
       alerts: [{ slack: OPS, mentions: [ON_CALL] }],
       house: { ct: { storage: guestStorageOf(name), address: 'dhcp' } },
       ...options.cluster?.(name),

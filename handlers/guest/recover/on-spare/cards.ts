@@ -1,5 +1,5 @@
 import { nextStep } from '../../../../src/core/alerts/advice.ts';
-import type { Card } from '../../../../src/core/chat/card.ts';
+import type { Card, CommandOffer } from '../../../../src/core/chat/card.ts';
 import type {
   JointRequest,
   MemberRun,
@@ -12,6 +12,8 @@ import type { LeftOutGuest } from '../../../../src/core/plans/left-out.ts';
 import type { Plan } from '../../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../../src/core/plans/request.ts';
 import { GUEST_NOUN } from '../../../../src/core/pve/type-words.ts';
+import { recoverOnSpareOffer } from '../../../../src/core/recovery/lost-cluster.ts';
+import { LIST_SENDING_JOBS } from '../../../../src/core/recovery/sender-lines.ts';
 import { cardText, commandText } from '../../../../src/core/text/card-text.ts';
 import { verbatim } from '../../../../src/core/text/parts.ts';
 import { sayOnce } from '../../../../src/core/text/say-once.ts';
@@ -21,7 +23,9 @@ import { BACKUP_AGE } from '../plan-restore.ts';
 import { guestOf } from '../restore-cards.ts';
 import { type Comeback, comebackRows, describeAll, describeWorstLoss } from '../several-guests-plan.ts';
 import { outcomeOfMember, stepForLeftOut, stepToRecoverAgain, stepToStart } from '../several-guests-result.ts';
-import type { SpareIntent } from './intent.ts';
+import { newerCopyDangers, only } from '../zfs-copies/newer-copy.ts';
+import { isStandby, type SpareIntent } from './intent.ts';
+import { STANDBY_AGE } from './plan-standby.ts';
 import { keepFromBootingLine } from './root-line.ts';
 
 /**
@@ -31,9 +35,13 @@ import { keepFromBootingLine } from './root-line.ts';
 
 type SparePlan = Plan<SpareIntent>;
 
-const ageOf = ({ observations }: SparePlan) => observations.find(({ label }) => label === BACKUP_AGE);
+const ageOf = ({ observations }: SparePlan) =>
+  observations.find(({ label }) => label === BACKUP_AGE || label === STANDBY_AGE);
+const sourceOf = ({ intent }: SparePlan) => (isStandby(intent) ? 'standby' : 'backup');
 const describeSource = (plan: SparePlan) =>
-  `${plan.intent.vmid} ${plan.intent.name} on ${plan.intent.node}: backup of ${ageOf(plan)?.value ?? ''}`;
+  `${plan.intent.vmid} ${plan.intent.name} on ${plan.intent.node}: ${sourceOf(plan)} of ${ageOf(plan)?.value ?? ''}`;
+
+const OWN_SETTINGS = 'A standby keeps its own settings. It starts at boot only if those say so.';
 
 export function previewOnSpare(plan: SparePlan): PlanPreview {
   const { lost, proof, twinOn } = plan.intent;
@@ -45,7 +53,9 @@ export function previewOnSpare(plan: SparePlan): PlanPreview {
   const card = previewCard(plan, lines, {
     facts: plan.observations.filter((fact) => fact !== ageOf(plan) && !firewall.includes(fact)),
     details: [
-      'A guest keeps its number, name, MAC address and start order. Permissions, snapshots, replication and HA are in no backup.',
+      isStandby(plan.intent)
+        ? OWN_SETTINGS
+        : 'A guest keeps its number, name, MAC address and start order. Permissions, snapshots, replication and HA are in no backup.',
       'Nothing keeps the lost host from booting its guests. The result has root’s line against that.',
     ],
     states: { lost: lost.cluster, seen: proof.replace(/^.*? saw: /s, '') },
@@ -56,7 +66,7 @@ export function previewOnSpare(plan: SparePlan): PlanPreview {
 export function previewOfAllOnSpare(plans: readonly SparePlan[], request: JointRequest): PreviewOfSeveral {
   const { lost = { nodes: [] }, proof = '' } = plans[0]?.intent ?? {};
   const nodes = lost.nodes.join(', ');
-  const comebacks = plans.map((plan): Comeback => ({ plan, from: 'backup', at: plan.intent.at }));
+  const comebacks = plans.map((plan): Comeback => ({ plan, from: sourceOf(plan), at: plan.intent.at }));
   const homes = [...new Set(plans.map(({ intent }) => intent.home))].join(' or ');
   const guests = plans.length > 1 ? 'these guests run twice and their' : 'the guest runs twice and its';
   const dangers: Danger[] = [
@@ -66,8 +76,9 @@ export function previewOfAllOnSpare(plans: readonly SparePlan[], request: JointR
     },
     {
       code: 'older-copy',
-      says: `${describeAll(plans)} latest data and settings. ${describeWorstLoss(comebacks, request) ?? ''} Only ${homes} has what is missing.`,
+      says: `${describeAll(plans)} latest data and settings. ${describeWorstLoss(comebacks, request) ?? ''} ${only(...plans.map(({ intent }) => intent))}${homes} has what is missing.`,
     },
+    ...newerCopyDangers(plans, request),
   ];
   // A twin in a third cluster is a danger of its own.
   const isOnlyAtBoot = plans.every(({ risks }) =>
@@ -79,7 +90,17 @@ export function previewOfAllOnSpare(plans: readonly SparePlan[], request: JointR
     dangers,
     saysForAll: isOnlyAtBoot ? ['older-copy', 'runs-twice'] : ['older-copy'],
     rows: { ...rows, lines: [...rows.lines, sighting] },
+    offers: offersOfBackups(plans),
   };
+}
+
+/** A restored guest is safe from the sender, so nobody has to confirm anything for this. */
+function offersOfBackups(plans: readonly SparePlan[]): readonly CommandOffer[] {
+  const [first] = plans;
+  if (!first || !plans.some(({ intent }) => isStandby(intent) && intent.hasBackup)) return [];
+  const vmids = plans.map(({ intent }) => intent.vmid).join();
+  const offer = recoverOnSpareOffer(first.intent.lost.cluster, first.cluster, first.cluster, vmids);
+  return [{ ...offer, label: 'Restore the backups instead…', options: { ...offer.options, from: 'latest' } }];
 }
 
 export const resultOnSpare = (plan: SparePlan, run: RunRecord): Card =>
@@ -114,7 +135,9 @@ export function outcomesOnSpare(
 
   const atHome = Map.groupBy(plans, ({ intent }) => intent.home);
   const homes = [...atHome.keys()].join(' or ');
-  const how = `only with the guests’ network unplugged, and then type the line below there. It deletes nothing.`;
+  const standbys = plans.filter(({ intent }) => isStandby(intent));
+  const andJob = standbys.length > 0 ? ' Also switch off the job that sends the copies, for good.' : '';
+  const how = `only with the guests’ network unplugged, and then type the line below there. It deletes nothing.${andJob}`;
   const warning = `Nothing keeps ${homes} from booting these guests again.`;
   const againstBoot =
     plans.length > 0 && nextStep({ id: 'keep-from-booting', says: `boot ${homes} ${how}`, needs: [] });
@@ -124,14 +147,22 @@ export function outcomesOnSpare(
     next: step?.next ?? (againstBoot || stepForLeftOut(guests)),
     offers: step?.offers,
     code: againstBoot ? [[...atHome].flatMap(([node, own]) => linesAgainstBoot(node, own)).join('\n')] : [],
-    details: [...plans.map(describeSource), ...rootBlocksOf(leftOut)],
+    details: [...plans.map(describeSource), ...(standbys.length > 0 ? [OWN_SETTINGS] : []), ...rootBlocksOf(leftOut)],
   };
 }
 
 function linesAgainstBoot(node: string, plans: readonly SparePlan[]): readonly string[] {
   const guests = plans.map(({ intent: { type, vmid } }) => ({ node, type, vmid }));
   const portions = Map.groupBy(guests, (_, index) => Math.floor(index / GUESTS_PER_LINE));
-  return [`# As root on ${node}:`, ...[...portions.values()].map(keepFromBootingLine)];
+  const ofJob = [
+    '# Its next run would overwrite the standbys: put # before each job that sends them, or disable its timer.',
+    LIST_SENDING_JOBS,
+  ];
+  return [
+    `# As root on ${node}:`,
+    ...[...portions.values()].map(keepFromBootingLine),
+    ...(plans.some(({ intent }) => isStandby(intent)) ? ofJob : []),
+  ];
 }
 
 /** The run keeps a guest that was restored and has not started. */

@@ -24,10 +24,10 @@ export function withRecoveryOnSpare(
     needsSsh: { ...(typeof needsSsh === 'object' && needsSsh), unlessOption: 'lost' },
     async splitByGuest(wanted, context) {
       if (wanted.lost === undefined) return [];
-      if (wanted.from !== undefined)
+      if (wanted.from !== undefined && wanted.from !== 'latest')
         fail('bad-input', {
           what: 'No guest was recovered',
-          why: 'from: is for a guest of this cluster',
+          why: 'On a spare, from: takes only latest, which passes over the standbys',
           next: 'leave it out, or choose the backup with restore',
         });
       const lost = await readLostCluster(wanted.lost, context);
@@ -42,7 +42,12 @@ export function withRecoveryOnSpare(
       if (wanted.lost === undefined) return recover.plan(wanted, context);
       const lost = await readLostCluster(wanted.lost, context);
       const guest = lost.findGuest(wanted.vmid);
-      const request = { lost, seen: wanted.seen ?? '', target: wanted.target };
+      const request = {
+        lost,
+        seen: wanted.seen ?? '',
+        target: wanted.target,
+        isBackupChosen: wanted.from !== undefined,
+      };
       try {
         return await refusingAs(`${guestLabel(guest)} was not recovered`, () =>
           planOnSpare(guest, request, context as PlanContext<SpareIntent>),

@@ -13,13 +13,15 @@ import { claimDisks, type PossiblePlace } from '../restore-place.ts';
 import { readSpareSource, type SpareSource } from './backup.ts';
 import { judgeOnSpare, type SpareRefusal } from './judge.ts';
 
-/** Reads how a guest would come back on a spare. `recover` and the recovery plan both ask this. */
+/** Reads how a guest would come back on a spare from its backup. */
 
 export interface SpareProspect extends SpareSource {
   readonly places: readonly PossiblePlace[];
   /** Its own copy on the spare, or the empty VM of a failed restore. */
   readonly twin: GuestDetail | undefined;
   readonly refusal: SpareRefusal | undefined;
+  /** What root would have to see to after starting it from a ZFS copy, which needs nothing of the backup's data. */
+  readonly leftForClone: SpareRefusal['root'];
 }
 
 /** `reader` is the spare's, and shows all that the token sees. Throws Failed if it reads no backup of the guest. */
@@ -35,6 +37,7 @@ export async function readSpareProspect(
     ...source,
     places,
     refusal: judgeOnSpare(facts),
+    leftForClone: judgeOnSpare({ ...facts, comeback: { way: 'approval', source: 'sent', reattached: [] } })?.root,
     twin: typeof facts.holder === 'object' ? facts.holder : undefined,
   };
 }
@@ -102,7 +105,7 @@ async function readPlaces({ type }: Guest, source: Source, reader: ClusterReader
 }
 
 /** A stopped guest takes no address, and the checks of the plan warn of one that starts at boot. */
-async function findTakenAddress({ vmid }: Guest, { archived }: Source, reader: ClusterReader) {
+export async function findTakenAddress({ vmid }: Guest, { archived }: Pick<Source, 'archived'>, reader: ClusterReader) {
   const cards = archived.setup.networks.filter(({ ip, linkDown }) => canonicalIp(ip) && !linkDown);
   if (cards.length === 0) return undefined;
   const running = (await reader.guests()).filter((one) => one.vmid !== vmid && one.status === 'running');

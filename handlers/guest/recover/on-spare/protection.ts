@@ -1,5 +1,7 @@
-import type { BackupJob, BackupStorage, Guest } from '../../../../src/core/cluster/cluster.ts';
+import type { Fact } from '../../../../src/core/chat/card.ts';
+import type { BackupJob, BackupStorage, ClusterReader, Guest } from '../../../../src/core/cluster/cluster.ts';
 import type { NodeInterface } from '../../../../src/core/cluster/networks.ts';
+import { unlessFailed } from '../../../../src/core/failure.ts';
 import { networkHolds, parseIpInNetwork } from '../../../../src/core/network/ip-addresses.ts';
 import type { PlanDanger } from '../../../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../../../src/core/pve/backup-jobs.ts';
@@ -17,7 +19,18 @@ export interface SpareSurroundings {
 }
 
 type Restored = Pick<Guest, 'vmid' | 'node' | 'pool'>;
-type Source = Pick<SpareSource, 'archived' | 'backup'>;
+/** A standby has its own config in place of the archived one, and may have no backup. */
+type Source = Pick<SpareSource, 'archived'> & Partial<Pick<SpareSource, 'backup'>>;
+
+export async function readSurroundings(node: string, reader: ClusterReader): Promise<SpareSurroundings> {
+  const [jobs, storages, isFirewallOn, interfaces] = await Promise.all([
+    unlessFailed(() => reader.backupJobs()),
+    unlessFailed(() => reader.backupStorages()),
+    unlessFailed(() => reader.isFirewallOn()),
+    unlessFailed(() => reader.nodeInterfaces(node)),
+  ]);
+  return { jobs, storages, isFirewallOn, interfaces };
+}
 
 export const dangersOnSpare = (guest: Restored, source: Source, spare: SpareSurroundings): readonly PlanDanger[] => [
   ...backupDangers(guest, source, spare),
@@ -31,7 +44,7 @@ function backupDangers(guest: Restored, { backup }: Source, { jobs, storages }: 
   if (own.length === 0) return [{ code: 'backups-end', says: 'The guest lacks a backup job here.' }];
   const isEncrypted = (id: string) => storages?.some((one) => one.id === id && one.encrypted);
   const open = [...new Set(own.map(backupJobStorage))].filter((id) => !isEncrypted(id));
-  if (!backup.isEncrypted || open.length === 0) return [];
+  if (!backup?.isEncrypted || open.length === 0) return [];
   const says = `The backups were encrypted, and here they ${storages ? 'are' : 'may be'} written unencrypted, to ${open.join(', ')}.`;
   return [{ code: 'backups-unencrypted', says }];
 }
@@ -45,6 +58,12 @@ export function describeFirewall(isFirewallOn: boolean | undefined): string | un
 /** Only a network card with `firewall=1` was filtered at home. */
 export const usesFirewall = ({ archived }: Pick<Source, 'archived'>): boolean =>
   archived.cards.some(({ rest }) => rest.split(',').includes('firewall=1'));
+
+/** Where no card of the guest was filtered, the state of the firewall is no danger. */
+export function firewallFacts(source: Source, { isFirewallOn }: SpareSurroundings): readonly Fact[] {
+  const says = usesFirewall(source) ? undefined : describeFirewall(isFirewallOn);
+  return says ? [{ label: 'Firewall', value: says.slice(0, -1), stands: 'in-summary' }] : [];
+}
 
 function firewallDangers(source: Source, { isFirewallOn }: SpareSurroundings): PlanDanger[] {
   const says = describeFirewall(isFirewallOn);

@@ -28,6 +28,8 @@ export interface StoppedTwin {
   readonly aside: SetAside;
   readonly volumes: readonly Volume[];
   readonly pool?: string | undefined;
+  /** Its disks are ZFS copies with data of this time, which is newer than the backup. */
+  readonly standbyAt?: number | undefined;
   readonly oldDriveRemoval: PlannedStep | undefined;
 }
 
@@ -65,9 +67,11 @@ function storageParameters({ archived, guest, place }: SpareWork): ApiCall['para
 /** Only the swap of configs undoes this restore. A destroy would take the twin's pool, permissions and jobs along. */
 function inPlaceOfTwin(restore: PlannedStep, twin: StoppedTwin, work: SpareWork): readonly PlannedStep[] {
   const { archived, backup, guest } = work;
-  const { aside, oldDriveRemoval, volumes } = twin;
+  const { aside, oldDriveRemoval, standbyAt, volumes } = twin;
   // The backup is the other twin's, so its time says nothing about these disks.
   const { unsaved } = contentsBesideBackup(volumes, { ...backup, owner: undefined }, archived);
+  // An earlier version knows only `unsaved`, and must not offer these disks for deletion either.
+  const contents = standbyAt === undefined ? { unsaved } : { unsaved: aside.volumes, standbyAt };
   const [hold, setAside] = setAsideSteps(aside, guest.node, { by: aside.node });
   const goesWith = setAside.name;
   const { undo: _destroy, byHand: _lines, ...unpack } = restore;
@@ -76,7 +80,7 @@ function inPlaceOfTwin(restore: PlannedStep, twin: StoppedTwin, work: SpareWork)
     setAside,
     ...(oldDriveRemoval ? [{ ...oldDriveRemoval, goesWith }] : []),
     { ...unpack, goesWith },
-    { ...keptContentsStep(aside, { unsaved }), secures: true, goesWith },
+    { ...keptContentsStep(aside, contents), secures: true, goesWith },
     { ...releaseNumberStep(aside), secures: true },
   ];
 }

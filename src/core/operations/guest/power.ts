@@ -11,6 +11,7 @@ import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
 import { guestStatusFrom } from '../../pve/guest-status.ts';
 import { GUEST_TOOL } from '../../pve/type-words.ts';
 import { readUpid, taskSucceeded, taskWasKilled } from '../../pve/upid.ts';
+import type { LostCluster } from '../../recovery/lost-cluster.ts';
 import { onItsNode, vmidWord } from '../by-hand.ts';
 import { answerWithoutGuest, describeSpot, describeTaskEnd, stillRunning, withTaskEnd } from '../evidence.ts';
 import { findFailedTasks } from '../failed-tasks.ts';
@@ -22,8 +23,15 @@ import { guestPrivileges } from '../privileges.ts';
 
 declare module '../../plans/probe.ts' {
   interface Probes {
-    /** With `isOffline`, a VM counts as started only if its task has ended well. */
-    'guest-running': GuestLocation & { readonly want: boolean; readonly isOffline?: true };
+    /**
+     * With `isOffline`, a VM counts as started only if its task has ended well. With `lostIn` it is the standby of a guest
+     * in that cluster, and is started only while that stays silent.
+     */
+    'guest-running': GuestLocation & {
+      readonly want: boolean;
+      readonly isOffline?: true;
+      readonly lostIn?: LostCluster;
+    };
     /** A reboot leaves no state to check. The only proof is a task of the bot's token that started after the step did. */
     'guest-task': GuestLocation & { readonly task: string };
   }

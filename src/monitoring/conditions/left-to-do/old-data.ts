@@ -23,6 +23,10 @@ export function oldDataLines(all: readonly OldDisk[], zone: string): CardText[] 
       holding('unknown'),
       (disks) => cardText`Perhaps the only copy, since it is unknown whether a backup holds it: ${volumesOf(disks)}`,
     ),
+    ...lineFor(
+      holding('standby'),
+      (disks) => cardText`The standby has newer data than the backup that was restored: ${volumesOf(disks)}`,
+    ),
     ...lineFor(holding('last-hours', 'newest', 'maybe-newest'), (disks) => describeLastChanges(disks, all, zone)),
     ...lineFor(holding('saved'), describeSaved),
     ...lineFor(
@@ -54,7 +58,7 @@ function describeLastChanges(disks: readonly OldDisk[], all: readonly OldDisk[],
     : cardText`last, until ${end}`;
   const excluded = hasContainer(disks) ? ', and any files that backups exclude' : '';
   const rest = others.length > 0 ? cardText` They also have the last changes of ${guestList(others)}.` : '';
-  return cardText`Only the old disks have what ${who} wrote ${period}${excluded}.${rest}`;
+  return cardText`${disks.some(({ isCopied }) => isCopied) ? 'The' : 'Only the'} old disks have what ${who} wrote ${period}${excluded}.${rest}`;
 }
 
 function describeSaved(disks: readonly OldDisk[]): CardText {

@@ -1,7 +1,7 @@
 import { worded } from '../../../core/alerts/advice.ts';
 import { type DetectorWorld, endsAs, type Observation } from '../../../core/alerts/news.ts';
 import { cardText } from '../../../core/text/card-text.ts';
-import { type ClusterHistory, networkMarksOf } from '../../../core/twins/history.ts';
+import { type ClusterHistory, type KnownStandby, networkMarksOf } from '../../../core/twins/history.ts';
 import { defineCondition } from '../../detection/condition.ts';
 import { GUEST_CONFIG_PATH, readGuestConfig } from '../../detection/guest-configs.ts';
 import { guestList } from '../../detection/guest-names.ts';
@@ -9,16 +9,30 @@ import { guestRows } from '../../detection/resources.ts';
 import { readStartedTasks } from '../../detection/task-rows.ts';
 import type { Assessment, OpenTroubles } from '../../detection/tracking.ts';
 import { type RunningPair, type ToldPairs, troubleOfPairs } from './news.ts';
-import { beginHistory, loseSightOf, type RecordedHistory, recordGuests, recordNetwork, recordTasks } from './record.ts';
+import {
+  beginHistory,
+  loseSightOf,
+  type RecordedHistory,
+  recordGuests,
+  recordNetwork,
+  recordStandbys,
+  recordTakeover,
+  recordTasks,
+} from './record.ts';
 
 /** Keeps the history of this cluster's guests, and reports those that `polling/twins-poller.ts` finds running elsewhere too. */
 
-export const TWINS_ENDPOINT = '/bascule/twins';
+/** The bot answers this itself. With a slash in front, that would count as a sign of life of the cluster. */
+export const TWINS_ENDPOINT = 'bascule:twins';
 
 /** What the other clusters show. `begin` has the time of the last list of guests, and `end` says that none is left. */
 export type TwinsAnswer =
   | { readonly step: 'begin'; readonly listedAt: number }
   | { readonly step: 'end' }
+  /** By vmid, the standbys that this cluster's guests have elsewhere. */
+  | { readonly step: 'standbys'; readonly standbys: Readonly<Record<number, readonly KnownStandby[]>> }
+  /** `recover` has started this standby here, after the time `at`. */
+  | { readonly step: 'took-over'; readonly vmid: number; readonly at: number }
   | {
       readonly step: 'compare';
       readonly pairs: readonly RunningPair[];
@@ -85,6 +99,8 @@ function assess(
     memory.history = beginHistory(at, answer.listedAt, world);
     return undefined;
   }
+  if (answer.step === 'standbys') return memory.history && void recordStandbys(memory.history, answer.standbys);
+  if (answer.step === 'took-over') return memory.history && void recordTakeover(memory.history, answer);
   if (answer.step === 'end') delete memory.history;
   const compared = answer.step === 'compare' ? answer : undefined;
   const groups = Map.groupBy(compared?.pairs ?? [], (pair) => `${pair.otherCluster} ${pair.wasFoundRunning}`);

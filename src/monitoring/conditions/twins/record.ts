@@ -4,6 +4,7 @@ import {
   type BackupWindow,
   currentRun,
   type GuestHistory,
+  type KnownStandby,
   type NetworkMarks,
   restoreBefore,
 } from '../../../core/twins/history.ts';
@@ -149,6 +150,21 @@ export function recordTasks(history: RecordedHistory, tasks: readonly StartedTas
     // A restore that fails has brought no newer data.
     const isRestore = (type === 'vzrestore' || type === 'qmrestore') && taskSucceededAt(task) !== undefined;
     if (guest && isRestore && starttime > (guest.restoredAt ?? history.since)) markRestored(history, guest, starttime);
+  }
+}
+
+/** A standby that `recover` has started has its twin's data, as a restored guest has. */
+export function recordTakeover(history: RecordedHistory, { vmid, at }: Readonly<{ vmid: number; at: number }>): void {
+  const guest = history.guests[vmid];
+  if (guest) markRestored(history, guest, at);
+}
+
+/** `all` has the guests with a standby. */
+export function recordStandbys(history: RecordedHistory, all: Readonly<Record<number, readonly KnownStandby[]>>): void {
+  for (const [vmid, guest] of Object.entries(history.guests)) {
+    const standbys = all[Number(vmid)];
+    if (standbys) guest.standbys = standbys;
+    else delete guest.standbys;
   }
 }
 

@@ -1,5 +1,5 @@
 import { type ClusterHistory, currentRun, type GuestHistory, mayBeTwins } from '../../../core/twins/history.ts';
-import { findStaleTwin } from '../../../core/twins/stale.ts';
+import { findStaleGuest } from '../../../core/twins/stale.ts';
 
 /** Finds the guests whose twin runs in another cluster, so that no alert advises to restore, start or back them up here. */
 
@@ -30,7 +30,7 @@ export function findRunningTwins(
       other && mayBeTwins(guest, other, true) ? { cluster, guest: other } : [],
     );
     const running = (isKnownOnlyByName(guest) ? byName : twins).filter((twin) => currentRun(twin.guest));
-    const newer = running.filter((twin) => findStaleTwin(guest, twin.guest, at) === 'here');
+    const newer = running.filter((twin) => findStaleGuest(guest, twin.guest, at) === 'here');
     return running.length > 0 ? [[vmid, { staleBeside: newer.map(({ cluster }) => cluster) }] as const] : [];
   });
   return new Map(found);

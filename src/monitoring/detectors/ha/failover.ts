@@ -4,6 +4,8 @@ import type { DataLoss, GuestName } from '../../../core/alerts/news.ts';
 import type { FactsToReport } from '../../../core/alerts/news-kinds.ts';
 import type { CardText } from '../../../core/chat/card.ts';
 import { haMoveTo, vmidOfService } from '../../../core/ha/ha-moves.ts';
+import { describePlaceOfCopy, findSentCopy } from '../../../core/recovery/sent-copy.ts';
+import { copiedDisks, findZfsCopyReport } from '../../../core/systems/zfs-copies.ts';
 import { cardText, cardTextParts, mapCardTextWords } from '../../../core/text/card-text.ts';
 import { capitalize } from '../../../core/text/format.ts';
 import { vmidAndName } from '../../../core/text/parts.ts';
@@ -162,7 +164,7 @@ function failoverFacts({ memory, world }: HaContext, sid: string, move: HaMove, 
 }
 
 /** Returns where the disks of a service are if it lacks them, and remembers that as reported. */
-export function takeMissingDisksToReport({ memory }: HaContext, sid: string): MissingDisksFact | undefined {
+export function takeMissingDisksToReport({ memory, world }: HaContext, sid: string): MissingDisksFact | undefined {
   const service = memory.services[sid];
   if (!service) return undefined;
   const missing = findMissingDisks(memory, vmidOfService(sid), service);
@@ -170,6 +172,9 @@ export function takeMissingDisksToReport({ memory }: HaContext, sid: string): Mi
   else delete service.saidDisks;
   const { move } = service;
   const best = missing?.copies[0];
+  const place = { vmid: vmidOfService(sid), node: missing?.from ?? '' };
+  const sent = missing && !best && findSentCopy(copiedDisks(place, findZfsCopyReport(world.systems)));
+  if (sent) return { ...missing, sentTo: describePlaceOfCopy(sent) };
   if (!missing || !best || move?.kind !== 'failover') return missing;
   const aliveAt = move.ordered ? (move.dataLoss?.lastAlive ?? move.startedAt) : move.startedAt;
   const ofReplica = estimateDataLoss(memory, vmidOfService(sid), move.from, best.node, aliveAt);

@@ -25,6 +25,8 @@ export const missingDisksFact = z.object({
   /** The guest ran last on this node, which has the disks themselves. A bot that started later may not know it. */
   from: z.string().optional(),
   fromIsUp: z.literal(true).optional(),
+  /** Without a replica, this is where each disk has a ZFS copy. */
+  sentTo: z.string().optional(),
   /** The replicas on other nodes, the best first. `isUnsure` marks one of which no run was seen. */
   copies: z.array(z.object({ job: z.string(), node: z.string(), isUnsure: z.literal(true).optional() })),
 });
@@ -109,9 +111,11 @@ function wasTakenFromItsDisks(memory: HaMemory, jobs: readonly JobEntry[], { mov
 }
 
 export function describeWhereDisksAre(guest: GuestName, missing: MissingDisksFact): CardText {
-  const { on, only, from, copies } = missing;
+  const { on, only, from, copies, sentTo } = missing;
   const lacks = only ? `lacks some of its disks (${only.join(', ')})` : 'has no disks';
   const noDisks = cardText`${guestPart(guest)} ${lacks} on ${on}.`;
+  if (sentTo)
+    return cardText`${noDisks} ${from ? nodePart(from) : 'Its old node'} has them, and a ZFS copy is in ${sentTo}.`;
   if (copies.length === 0) return cardText`${noDisks} Only ${from ? nodePart(from) : 'its old node'} has them.`;
   const places = copies.map(({ job, node, isUnsure }) => {
     const verb = isUnsure ? 'should have' : 'has';

@@ -55,7 +55,7 @@ export async function restoreOnSpare(world: DataWorld, vmid: number): Promise<vo
   await world.asRoot(nodes[0]!, `${restore} --storage tank`);
 }
 
-/** Root restores it first if the spare has none. */
+/** Root restores it first if the spare has none. Whoever starts one without the bot has seen to its sender. */
 function startStandby(world: DataWorld): Happening[] {
   const spare = world.clusters.get('spare');
   const [node = ''] = spare?.nodes ?? [];
@@ -64,6 +64,7 @@ function startStandby(world: DataWorld): Happening[] {
     ({ cluster, guest }) => cluster === 'off' && !spare.world.guest(guest.vmid)?.running,
   );
   return forGuests(atHome, 2 * MINUTE, async (one) => {
+    if (world.sender) world.sender.isStopped = true;
     if (!spare.world.guest(one.guest.vmid)) await restoreOnSpare(world, one.guest.vmid);
     await world.asRoot(node, `${toolOf(one)} start ${one.guest.vmid}`);
   });

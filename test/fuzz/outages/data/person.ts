@@ -1,9 +1,11 @@
 import { changesOfPlan } from '../../../../src/core/changes/step-changes.ts';
 import { keptInBackup } from '../../../../src/core/chat/sole-copies.ts';
+import type { RequestRecord } from '../../../../src/core/plans/request.ts';
+import { needsSenderStopped } from '../../../../src/core/recovery/sender-lines.ts';
 import { ChatUser, type Outcome } from '../chat-user.ts';
 import type { Act } from './judge.ts';
 import { identityOf, type Offer, readOffers } from './offers.ts';
-import { HOME } from './site.ts';
+import { HOME, SPARE } from './site.ts';
 import type { DataWorld, PlacedGuest } from './world.ts';
 
 /** Alice is a tired admin. She believes every card, and approves every plan together with her colleagues. */
@@ -33,7 +35,14 @@ export class Person {
 
   constructor(world: DataWorld) {
     this.#world = world;
-    this.#user = new ChatUser(world);
+    this.#user = new ChatUser(world, (request) => this.#stopSender(request));
+  }
+
+  /** She thinks of the sender only if a plan asks her to, and then pastes its lines. */
+  async #stopSender({ plan }: RequestRecord): Promise<void> {
+    const ofStandbys = (plan.members ?? [plan]).filter(needsSenderStopped);
+    const blocks = ofStandbys.flatMap(({ observations }) => observations.filter(({ isShell }) => isShell));
+    for (const block of new Set(blocks.map(({ value }) => value))) await this.#world.asRoot(SPARE, block);
   }
 
   /** She presses a button, types a command that a card names, or pastes one of root's blocks. */

@@ -9,8 +9,8 @@ export interface SiteGuest {
   readonly isOnHdd?: true;
   /** Only its own node has its hook script, so it starts on no other. */
   readonly isTiedToNode?: true;
-  /** What stands ready for an outage. A cluster has no standby copies, and a host has nothing else. */
-  readonly cover?: 'replica' | 'replica and HA' | 'standby copy';
+  /** What stands ready for an outage. A cluster has replicas. A spare has a restored copy, or gets a ZFS copy every hour. */
+  readonly cover?: 'replica' | 'replica and HA' | 'standby copy' | 'hourly standby' | 'hourly copy';
 }
 
 export interface Site {
@@ -24,6 +24,7 @@ export interface Site {
 }
 
 export const HOME = 'pve1';
+export const SPARE = 'spare1';
 const HOOK_SCRIPT = 'local:snippets/hook.sh';
 export const vmidOf = (index: number): number => 101 + index;
 
@@ -55,7 +56,7 @@ export function worldsOf({ is, guests, isOnLvm }: Site): { off: WorldSpec; spare
   if (is === 'a host and its spare')
     return {
       off: installation({ nodes: [HOME], guests: specs, backups: [backupServerStorage()] }),
-      spare: installation({ nodes: ['spare1'], firstAddress: 15, backups: [backupServerStorage()] }),
+      spare: installation({ nodes: [SPARE], firstAddress: 15, backups: [backupServerStorage()] }),
     };
   const replicated = specs.filter((_, index) => !isOnLvm && guests[index]?.cover?.startsWith('replica'));
   const managed = replicated.filter((spec) => guests[specs.indexOf(spec)]?.cover === 'replica and HA');

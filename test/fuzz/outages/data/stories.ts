@@ -95,3 +95,15 @@ export const stories: fc.Arbitrary<Story> = fc.oneof(
   fc.record({ site: siteThat('a cluster', ['replica', 'replica and HA']), steps: stepsWith(1, 0) }),
   fc.record({ site: siteThat('a host and its spare', ['standby copy']), steps: stepsWith(8, 3) }),
 );
+
+/** The host sends copies to its spare every hour, and goes on with that once it is back. */
+export const storiesWithCopies: fc.Arbitrary<Story> = fc
+  .tuple(siteThat('a host and its spare', ['hourly copy']), stepsWith(2, 1))
+  .map(([{ guests, onlyRootDeletes, is }, steps]) => ({
+    site: {
+      is,
+      onlyRootDeletes,
+      guests: guests.map((guest) => ({ ...guest, cover: guest.cover ?? 'hourly standby' })),
+    },
+    steps: steps.flatMap((step): Step[] => (step[0] === 'a node boots' ? [step, ['two hours pass', 0]] : [step])),
+  }));

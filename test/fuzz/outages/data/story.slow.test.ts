@@ -5,7 +5,7 @@ import { FINDS } from './finds.ts';
 import { describeViolation, type Violation } from './judge.ts';
 import { type Played, play } from './play.ts';
 import { shrink } from './shrink.ts';
-import { stories } from './stories.ts';
+import { stories, storiesWithCopies } from './stories.ts';
 
 // Nodes fail and return, disks change, starts and backups fail, and a tired person follows the cards. The simulator knows
 // which data exists where, and `judge.ts` compares that with what plans and cards have declared.
@@ -18,6 +18,8 @@ const SAMPLE = [
   880007, 880011, 880014, 880015, 880016, 880020, 880021, 880023, 880027, 880029, 880032, 880034, 880037, 880040,
   880041, 880045, 880050,
 ];
+
+const SAMPLE_WITH_COPIES = [33, 36];
 
 const askedFor = process.env['BASCULE_OUTAGES'];
 const fresh = Array.from({ length: Number(askedFor ?? storyCount(300)) }, (_, index) => SEED + index);
@@ -33,8 +35,8 @@ function describe({ story, violations, transcript }: Played): string {
   return [transcript, '', ...found, `site: ${JSON.stringify(story.site)},`, 'steps: [', ...steps, '],'].join('\n');
 }
 
-async function playSeed(seed: number): Promise<Played> {
-  const [story] = fc.sample(stories, { seed, numRuns: 1, unbiased: true });
+async function playSeed(seed: number, kind = stories): Promise<Played> {
+  const [story] = fc.sample(kind, { seed, numRuns: 1, unbiased: true });
   const played = await play(story!, isNew);
   if (process.env['BASCULE_STORY']) console.log(describe(played));
   const violation = played.violations.find(isNew);
@@ -60,7 +62,17 @@ if (askedFor === undefined) {
     expect(green).toEqual(expect.arrayContaining(['recover', 'node return', 'shutdown', 'restore']));
     expect(deleting).toEqual(expect.arrayContaining(['disk remove', 'root']));
   });
+
+  test('no story with ZFS copies loses data, although standbys start and their sender returns', async () => {
+    const told: string[] = [];
+    for (const seed of SAMPLE_WITH_COPIES) told.push((await playSeed(seed, storiesWithCopies)).transcript);
+    expect(told.join('\n')).toMatch(/ROOT types on spare1: [\s\S]*zfs hold[\s\S]*WORLD a node boots/);
+  });
 }
+
+for (const seed of fresh.filter((one) => one % 3 === 0))
+  test(`no card loses the data of a site with ZFS copies, with seed ${seed}`, async () =>
+    void (await playSeed(seed, storiesWithCopies)));
 
 for (const seed of fresh)
   test(`no card loses data or leaves it behind unsaid, with seed ${seed}`, async () => void (await playSeed(seed)));

@@ -1,13 +1,14 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { SimulatedBackupServer } from '../../../../adapters/simulator/backup-server/index.ts';
 import type { SimulatedGuest } from '../../../../adapters/simulator/cluster/state.ts';
+import { Sender } from '../../../../adapters/simulator/fleet/sender.ts';
 import { ManualClock, type Simulator, startSimulator } from '../../../../adapters/simulator/index.ts';
 import { openShells, type Shells } from '../../../../adapters/simulator/shell/index.ts';
 import { nodeProgramSha256 } from '../../../../adapters/ssh/agent/program.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../../../../src/core/basics/time-units.ts';
 import { startBackupServer } from '../../../support/fakes/backup-server.ts';
 import { BEGINNING, StoryWorld } from '../story-world.ts';
-import { type Site, vmidOf, worldsOf } from './site.ts';
+import { type Site, type SiteGuest, vmidOf, worldsOf } from './site.ts';
 
 const TICK = 5;
 const MOST_TICKS_OF_TASKS = 12;
@@ -24,6 +25,8 @@ export interface PlacedGuest {
 export class DataWorld extends StoryWorld {
   readonly interventions = [];
   readonly site: Site;
+  /** The job that sends the ZFS copies to the spare, at each full hour. */
+  readonly sender: Sender | undefined;
   readonly #backupServer: SimulatedBackupServer | undefined;
   readonly #shells = new Map<Simulator, Shells>();
   #polledAt = 0;
@@ -42,6 +45,8 @@ export class DataWorld extends StoryWorld {
       for (const { config } of simulator.nodes.map((node) => simulator.nodeProgram(node)))
         if (config && site.onlyRootDeletes) config.verbs = config.verbs.filter((verb) => verb !== 'guest.free');
     }
+    world.sender?.run();
+    for (const vmid of coveredBy(site, 'hourly standby')) world.sender?.addStandby(vmid);
     return world;
   }
 
@@ -52,7 +57,10 @@ export class DataWorld extends StoryWorld {
     spare?: Simulator,
     server?: SimulatedBackupServer,
   ) {
-    super(off, clock, { hasWebhooks: false, skipsSsh: true, otherClusters: spare && { spare } });
+    const vmids = [...coveredBy(site, 'hourly standby'), ...coveredBy(site, 'hourly copy')];
+    const copyHost = vmids.length > 0 ? spare : undefined;
+    super(off, clock, { hasWebhooks: false, skipsSsh: true, otherClusters: spare && { spare }, copyHost });
+    this.sender = copyHost && new Sender(off, copyHost, { vmids, into: 'tank' });
     this.site = site;
     this.#backupServer = server;
   }
@@ -116,6 +124,7 @@ export class DataWorld extends StoryWorld {
   async #leap(seconds: number): Promise<void> {
     const simulators = [...this.clusters.values()];
     await this.clock.jump(toMs(seconds));
+    if (this.now() % HOUR < seconds) this.sender?.run();
     await this.runTriggers();
     for (const simulator of simulators) {
       simulator.backupJobs.round();
@@ -142,6 +151,9 @@ export class DataWorld extends StoryWorld {
     await this.#backupServer?.close();
   }
 }
+
+const coveredBy = ({ guests }: Site, wanted: SiteGuest['cover']): number[] =>
+  guests.flatMap(({ cover }, index) => (cover === wanted ? vmidOf(index) : []));
 
 const tasksOf = ({ nodes, tasks }: Simulator) => nodes.flatMap((node) => tasks.of(node));
 const hasRunningTask = (simulator: Simulator): boolean => tasksOf(simulator).some(({ status }) => status === 'running');

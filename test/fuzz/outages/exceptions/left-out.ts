@@ -30,7 +30,7 @@ export const LEFT_OUT: Readonly<Record<string, readonly NewsKind[]>> = {
     'guest-service-failed', 'host-trouble',
   ],
   'It takes a guest that the bot has restored, which these sites do not have.': ['guest-beside-copy', 'guest-kept-off', 'old-disks-kept', 'safety-backup-at-risk'],
-  'It takes a second cluster, which these sites do not have.': ['guest-twin-runs'],
+  'It takes a second cluster, which these sites do not have.': ['guest-twin-runs', 'sender-may-return'],
   'It takes a Kubernetes cluster, which these sites do not have.': ['kubernetes-trouble'],
   'It is a notice, which calls nobody even without an exception.': ['node-maintenance', 'ha-disarmed', 'system-backup-missing'],
   'It has one severity and one subject, like the lock or the QDevice that take part.': [

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { DAY } from '../../../../src/core/basics/time-units.ts';
 import type { GuestHistory } from '../../../../src/core/twins/history.ts';
-import { findStaleTwin, lastRanAloneAt, type StaleTwin } from '../../../../src/core/twins/stale.ts';
+import { findStaleGuest, findStaleTwin, lastRanAloneAt, type StaleTwin } from '../../../../src/core/twins/stale.ts';
 import { ran, restored, wiki } from './sample-twins.ts';
 
 const first = { isFirst: true } as const;
@@ -63,4 +63,15 @@ test('each twin last ran alone until the other started, or until it stopped itse
   const standby = restored(50, [ran(840)]);
   expect([lastRanAloneAt(BOOTED, standby, NOW), lastRanAloneAt(standby, BOOTED, NOW)]).toEqual([100, 899]);
   expect(lastRanAloneAt(standby, wiki([ran(0)]), NOW)).toBeUndefined();
+});
+
+const sentTo = (node: string, isNewerThanBackups: boolean) =>
+  wiki([ran(0)], { standbys: [{ node, vmid: 101, sentAt: LATER, volumes: [], isNewerThanBackups }] });
+
+test.each<[string, GuestHistory, StaleTwin | undefined]>([
+  ['gets fresh copies', sentTo('virt2', true), undefined],
+  ['has older data than the backups', sentTo('virt2', false), 'here'],
+  ['is not the one that gets the copies', sentTo('virt3', true), 'here'],
+])('a twin that has been stopped for days, and %s', (_, original, stale) => {
+  expect(findStaleGuest({ ...STANDBY, node: 'virt2' }, original, LATER)).toBe(stale);
 });

@@ -1,0 +1,101 @@
+import { toMs } from '../../../../src/core/basics/time-units.ts';
+import type { Guest, GuestDetail } from '../../../../src/core/cluster/cluster.ts';
+import type { PlanContext } from '../../../../src/core/commands/command.ts';
+import { throwRefusal } from '../../../../src/core/failure.ts';
+import { GUEST_NOUN } from '../../../../src/core/pve/type-words.ts';
+import { isNewerThanBackups } from '../../../../src/core/recovery/judge-comeback.ts';
+import { describePlaceOfCopy, isCopiedAfter, type SentCopy } from '../../../../src/core/recovery/sent-copy.ts';
+import { cardText, commandText } from '../../../../src/core/text/card-text.ts';
+import { formatDayNear } from '../../../../src/core/text/format.ts';
+import { BEFORE_CLONING } from '../zfs-copies/clone-lines.ts';
+import { NO_NEWER_COPY, reportNewerCopy, SOME_DISKS_ARE_NEWER, type WayFromCopy } from '../zfs-copies/newer-copy.ts';
+import { readWayFromCopy, type SpareClone } from './clone.ts';
+import { volumesOnCopy } from './copies.ts';
+import type { SpareIntent } from './intent.ts';
+import type { SpareProspect } from './prospect.ts';
+import type { SpareWay } from './way.ts';
+
+/** What a recovery on a spare says about the newer ZFS copies that it does not start. */
+
+type Context = PlanContext<SpareIntent>;
+type FromBackup = Extract<SpareWay, { from: 'backup' }>;
+
+/** The config of the backup fits the copy, whatever that backup lacks and whoever may restore it. */
+export function cloneBesideBackup(guest: SpareClone['guest'], copy: SentCopy, prospect: SpareProspect): SpareClone {
+  const { archived, backup, twin } = prospect;
+  return {
+    guest,
+    copy,
+    config: { archived, backup: { volid: backup.volid } },
+    twinOn: twin?.node,
+    left: prospect.leftForClone,
+  };
+}
+
+async function findWay(
+  guest: Guest,
+  newer: SentCopy,
+  { copies, prospect }: FromBackup,
+  context: Context,
+): Promise<WayFromCopy> {
+  if (copies.standby && copies.standby.copy.at >= newer.at)
+    return {
+      why: 'Its standby has that data, and keeps its disks. To start it instead, ask again without from:latest.',
+    };
+  return readWayFromCopy(
+    cloneBesideBackup({ type: guest.type, vmid: guest.vmid }, newer, prospect),
+    copies,
+    context.everything,
+  );
+}
+
+export async function compareBackupWithCopies(guest: Guest, way: FromBackup, context: Context) {
+  const { copies, newer, prospect } = way;
+  if (newer) return reportNewerCopy(guest, newer, await findWay(guest, newer, way, context), context);
+  return isCopiedAfter(copies.disks, prospect.backup.at) ? SOME_DISKS_ARE_NEWER : NO_NEWER_COPY;
+}
+
+/** The time of the oldest data that a twin's disks have beyond the backup. It is undefined for an older twin. */
+export function newerDataOf(twin: GuestDetail, { copies, prospect }: FromBackup): number | undefined {
+  const own = copies.disks
+    .flatMap((disk) => disk.copies)
+    .filter((copy) => volumesOnCopy(twin, copy, copies.nodeOf).length > 0);
+  const times = own.map(({ at }) => at).filter((at) => isNewerThanBackups(at, [prospect.backup]));
+  return times.length > 0 ? Math.min(...times) : undefined;
+}
+
+const describeCopy = (copy: SentCopy, { clock, zone }: Context): string =>
+  `ZFS copy of ${formatDayNear(toMs(copy.at), clock.now(), zone)} in ${describePlaceOfCopy(copy)}`;
+
+/** Root has to act anyway, and so gets the lines for the newer data. */
+export async function leftOutWithCopy(guest: Guest, way: FromBackup, context: Context) {
+  if (!way.newer) return undefined;
+  const found = await findWay(guest, way.newer, way, context);
+  const why = `It has a newer ${describeCopy(way.newer, context)}`;
+  if ('why' in found) return { why: `${why}. ${found.why.slice(0, -1)}`, rootLines: undefined };
+  return { why: `${why}. ${BEFORE_CLONING}`, rootLines: `as root on ${found.node}: ${found.lines.join(' && ')}` };
+}
+
+export function refuseWithoutBackup(
+  guest: Guest,
+  way: Extract<SpareWay, { from: 'nothing' }>,
+  context: Context,
+): never {
+  const { copies, error, newer } = way;
+  if (!newer) throw error;
+  const { kind, next, why } = error.failure;
+  const has = `It has a ${describeCopy(newer, context)}`;
+  if (copies.standby) {
+    const start = commandText(`${GUEST_NOUN[guest.type]} start`, { vmid: guest.vmid, cluster: context.reader.name });
+    return throwRefusal(
+      kind,
+      { why: cardText`${why}. ${has}, and a standby`, next: cardText`to start that all the same: ${start}` },
+      error,
+    );
+  }
+  const brief = `${has}, and root must write its config`;
+  if (kind === 'unavailable') return throwRefusal(kind, { why: cardText`${why}. ${has}`, next }, error);
+  const clone =
+    'switch off the job that sends it, clone its newest snapshot into a ZFS storage, and name the clone in that config';
+  return throwRefusal('conflict', { why: cardText`${why}. ${brief}`, brief, next: clone }, error);
+}

@@ -1,0 +1,142 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { Sender, type SenderSpec } from '../../../../../adapters/simulator/fleet/sender.ts';
+import { openShells } from '../../../../../adapters/simulator/shell/index.ts';
+import { labels } from '../../../../support/fakes/somebody.ts';
+import { HOST, openSpareWorld, type SpareWorld } from '../../../../support/fakes/spare-world.ts';
+
+const RECOVER = 'recover virt1 cluster:spare seen:"its power supply is dead"';
+const ALL = [100, 101, 102];
+
+interface Copies extends Partial<SenderSpec> {
+  readonly standbys?: readonly number[];
+  readonly hasBackups?: boolean;
+}
+
+/** The last copies hold the note "morning", which no backup does. */
+async function siteWith({ hasBackups = true, into = 'local-zfs', standbys = [], vmids = ALL }: Copies) {
+  let sender!: Sender;
+  const world = await openSpareWorld({
+    copyHosts: { prod: 'spare' },
+    sites: hasBackups ? {} : { prod: { ...HOST, job: false } },
+    before({ prod, spare }) {
+      sender = new Sender(prod, spare, { vmids, into });
+      sender.run();
+      for (const vmid of standbys) sender.addStandby(vmid);
+    },
+  });
+  world.writeNote('prod', 101, 'last minutes');
+  return { world, sender };
+}
+
+const alertsOf = async (world: SpareWorld, kind: string) =>
+  (await world.store.incidents({ states: ['open'] })).filter((alert) => alert.kind === kind);
+const channelOf = ({ slack }: SpareWorld) => slack.world.messages.map((one) => slack.visibleText(one)).join('\n');
+
+test('one request starts the standbys and restores the rest, once the requester has confirmed that the sender is stopped', async () => {
+  const { world, sender } = await siteWith({ vmids: [101, 102], standbys: [101, 102] });
+  expect((await world.types('system show copies cluster:prod')).text).toMatch(/101 wiki.*OK.*copy on virt2/);
+  expect((await world.types('recovery plan cluster:prod')).text).toMatch(
+    /start from their standbys.*101 wiki, 102 frontal/,
+  );
+  await world.dies('prod');
+  expect(channelOf(world)).toContain('ZFS copies or backups');
+
+  const plan = await world.types(RECOVER);
+  expect(plan.text).toMatch(/From a backup .*: 100 dns\nFrom standbys .*: 101 wiki, 102 frontal/);
+  expect(plan.buttons).toContain('Restore the backups instead…');
+  await world.person('nina').clicks('Approve', plan.message);
+  await expect.poll(async () => (await world.store.request(plan.request!.id))?.votes).toHaveLength(1);
+  await world.passes(1);
+  expect(await world.store.request(plan.request!.id)).toMatchObject({ state: 'waiting' });
+
+  const shells = await openShells(world.spare);
+  onTestFinished(() => shells.close());
+  const blocks = plan.request!.plan.members!.flatMap(({ observations }) =>
+    observations.filter(({ isShell }) => isShell),
+  );
+  await shells.type('virt2', blocks[0]!.value);
+  const result = await world.carriesOut(plan);
+  expect(result.text).toMatch(
+    /These run on virt2: 100 dns, 101 wiki, 102 frontal[\s\S]*switch off the job[\s\S]*syncoid/,
+  );
+  expect([world.readNote('spare', 100), world.readNote('spare', 101)]).toEqual(['night', 'morning']);
+
+  world.writeNote('spare', 101, 'on the spare');
+  await world.passes(3);
+  await world.boots('prod', 4);
+  sender.run();
+  expect(world.readNote('spare', 101)).toBe('on the spare');
+  expect(channelOf(world)).toContain('Stale in prod: 100 dns, 101 wiki, 102 frontal');
+  expect(await alertsOf(world, 'sender-may-return')).toHaveLength(1);
+
+  const [reminder] = await alertsOf(world, 'sender-may-return');
+  await world.carriesOut(`alert silence id:${reminder!.id} reason:"the job is off"`);
+  await world.passes(30, 5);
+  expect(await alertsOf(world, 'sender-may-return')).toEqual([]);
+});
+
+test('the backups can be chosen instead, and no card then offers to delete the standby', async () => {
+  const { world } = await siteWith({ vmids: [101], standbys: [101] });
+  await world.dies('prod');
+  const first = await world.types(RECOVER);
+  expect(first.buttons).toContain('Restore the backups instead…');
+  await world.person('alice').fills('Restore the backups instead…', { seen: 'still dead' });
+  const waiting = () => world.store.requests({ states: ['waiting'] });
+  await expect.poll(async () => (await waiting()).map(({ options }) => options['from'])).toEqual(['latest']);
+  await expect.poll(() => channelOf(world)).toContain('has a newer ZFS copy');
+  const [request] = await waiting();
+  expect(request!.plan.members).toHaveLength(3);
+  const message = world.slack.world.messages.findLast((one) => labels(one).includes('Approve'))!;
+  const text = world.slack.visibleText(message);
+  expect(text).toContain('101 wiki has a newer ZFS copy');
+  expect(text).not.toMatch(/Only virt1|sender/);
+
+  await world.carriesOut({ text, buttons: [], message, request });
+  await world.passes(12);
+  expect(world.readNote('spare', 101)).toBe('night');
+  expect(channelOf(world)).toContain('The standby has newer data');
+  expect(channelOf(world)).not.toMatch(/Delete old disks|pvesm free/);
+  expect(await alertsOf(world, 'sender-may-return')).toEqual([]);
+});
+
+test('a plain start of a standby has the danger, and its reminder ends when the guest has left those disks', async () => {
+  const { world, sender } = await siteWith({ standbys: [101] });
+  await world.carriesOut('shutdown 101 cluster:prod');
+  sender.run();
+
+  const plan = await world.types('start 101 cluster:spare');
+  expect(plan.text).toMatch(/Stop the sender first[\s\S]*zfs hold/);
+  expect(plan.buttons).toContain('Confirm: sender is stopped');
+  await world.carriesOut(plan);
+  await world.passes(3);
+  expect(world.readNote('spare', 101)).toBe('last minutes');
+  expect(await alertsOf(world, 'sender-may-return')).toHaveLength(1);
+
+  await world.carriesOut('shutdown 101 aside:yes cluster:spare');
+  await world.passes(5);
+  expect(await alertsOf(world, 'sender-may-return')).toEqual([]);
+});
+
+test('a newer copy without a config is named, with the lines for a clone', async () => {
+  const { world } = await siteWith({ into: 'rpool/copies' });
+  expect((await world.types('recovery plan cluster:prod')).text).toContain('newer ZFS copies in rpool/copies on virt2');
+  await world.dies('prod');
+
+  const { text } = await world.types(RECOVER);
+  expect(text).toMatch(/each have a newer ZFS copy, which is not used: in rpool\/copies on virt2, of /);
+  expect(text).toMatch(/zfs clone .*refquota=8G .*subvol-101-disk-100/);
+  expect(text).not.toContain('Only virt1');
+});
+
+test('without backups a standby starts, and root must write the config of a plain copy', async () => {
+  const { world } = await siteWith({ hasBackups: false, standbys: [101, 102] });
+  await world.dies('prod');
+
+  const plan = await world.types(RECOVER);
+  expect(plan.text).toMatch(
+    /100 dns stays down\. It has a ZFS copy of .* in local-zfs on virt2, and root must write its config/,
+  );
+  expect(plan.buttons).not.toContain('Restore the backups instead…');
+  await world.carriesOut(plan);
+  expect(world.readNote('spare', 101)).toBe('morning');
+});
