@@ -14,7 +14,7 @@ const vmidsOf = (guests: number) => range(guests).map((index) => 1000 + index);
 const nodeOf = (vmid: number) => NODES[vmid % NODES.length]!;
 const isVm = (vmid: number) => vmid % 3 === 0;
 
-/** Resolves the card and the file of the plan as Slack and Discord show them. */
+/** Resolves the card of the plan as Slack and Discord show it, and its Details, which follow the buttons. */
 async function planInBothChats(command: string, guestCount: number) {
   const spec = companyWorld();
   const nodes = NODES.map((name, index) => ({ ...spec.nodes[0]!, name, ip: `10.10.0.${11 + index}` }));
@@ -32,25 +32,27 @@ async function planInBothChats(command: string, guestCount: number) {
   }
   await world.oscar.says(command);
   const texts = () => [world.oscar.sees(), discord.messages().map(discord.visibleText)].map((chat) => chat.join('\n'));
-  await expect.poll(() => texts().every((text) => text.includes('file plan-')), { timeout: 90_000 }).toBe(true);
+  await expect.poll(() => texts().every((text) => text.includes('Cancel request')), { timeout: 90_000 }).toBe(true);
   return texts().map((text) => {
-    const [card = '', file = ''] = text.split(/^file plan-.*$/m);
-    return { card, file };
+    const [card = '', details = ''] = text.split('Cancel request');
+    return { card, details };
   });
 }
 
-test('the card of 16 nodes keeps order, packages and dangers, and its file has all', async () => {
+test('the card of 16 nodes keeps its dangers, and its Details have the order, every package and every move', async () => {
   const chats = await planInBothChats('node update all reboot:yes', 300);
-  // Slack has the details on the card itself, and Discord behind a button.
-  for (const words of [`Order: ${NODES.join(', ')}.`, 'Packages of each node']) expect(chats[0]!.card).toContain(words);
-  for (const { card, file } of chats) {
+  for (const { card, details } of chats) {
+    for (const words of [`Order: ${NODES.join(', ')}.`, 'Packages of each node'])
+      expect(card + details).toContain(words);
     for (const words of ['Bascule will reboot 16 nodes', 'Takes', 'Offline twice', 'Requested by'])
       expect(card).toContain(words);
-    for (const name of PACKAGES) expect(file).toContain(`${name} 2`);
-    for (const vmid of vmidsOf(300)) expect(file).toContain(`${vmid} guest-${vmid}: ${nodeOf(vmid)} to `);
+    for (const name of PACKAGES) expect(details).toContain(`${name} 2`);
+    for (const vmid of vmidsOf(300)) expect(details).toContain(`${vmid} guest-${vmid}: ${nodeOf(vmid)} to `);
 
     // Only the VMs of the first node have no updated node to go to.
-    const moves = [...file.matchAll(/^(\d+) \S+: pve(\d+) to pve(\d+)/gm)].map((match) => match.slice(1).map(Number));
+    const moves = [...details.matchAll(/^(\d+) \S+: pve(\d+) to pve(\d+)/gm)].map((match) =>
+      match.slice(1).map(Number),
+    );
     const toOlder = moves.filter(([vmid, from, to]) => isVm(vmid!) && to! > from!);
     expect(new Set(toOlder.map(([, from]) => from))).toEqual(new Set([1]));
   }
@@ -59,10 +61,10 @@ test('the card of 16 nodes keeps order, packages and dangers, and its file has a
 });
 
 test('many guests that go down are counted first, and each is named once', async () => {
-  for (const { card, file } of await planInBothChats('node update all reboot:yes move:no down:yes', 48)) {
+  for (const { card, details } of await planInBothChats('node update all reboot:yes move:no down:yes', 48)) {
     expect(card).toMatch(
       /48 guests will be offline.*stopped by force and loses unsaved data.*Offline while pve1 reboots/,
     );
-    for (const vmid of vmidsOf(48)) expect(file.split(`${vmid} guest-${vmid}`)).toHaveLength(2);
+    for (const vmid of vmidsOf(48)) expect((card + details).split(`${vmid} guest-${vmid}`)).toHaveLength(2);
   }
 });
