@@ -12,8 +12,9 @@ test('completion spans the clusters, and what is picked tells the cluster', asyn
     ]),
   );
   expect(await answer('alice', 'show vmid:"104 s6-g4"')).toContain('cluster s6');
+  // The guest is on z1a, which is no target.
   const targets = await completions('alice', 'ct migrate', 'target', '', { vmid: 'z1-g0' });
-  expect(targets.map(({ value }) => value)).toEqual(['z1a', 'z1b']);
+  expect(targets.map(({ value }) => value)).toEqual(['z1b']);
   expect(await completions('alice', 'ct list', 'cluster', 'a')).toContainEqual({ label: 'all', value: 'all' });
 });
 
