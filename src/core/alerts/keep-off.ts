@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Advice, Card, CardText, NeededNodes } from '../chat/card.ts';
 import type { SystemReport } from '../systems/systems.ts';
 import { cardText, cardTextAsString, cardTextParts } from '../text/card-text.ts';
+import { belongsInDetails } from '../text/folded.ts';
 import { joinText, nodePart, nodesIn } from '../text/parts.ts';
 import { stated } from '../text/stated.ts';
 import { adviceOf, nextStep, type Wording, worded } from './advice.ts';
@@ -84,8 +85,9 @@ export function applyOrdersToCard<C extends Card>(card: C, orders: NodeOrders): 
   if (card.tone === 'bad' || card.tone === 'warning') {
     const { nodes = [], facts = [] } = card;
     const named = [...lines, ...facts.map(({ value }) => value)].flatMap(nodesIn);
+    const inSight = lines.filter((line) => !belongsInDetails(line));
     const ordered = nodesIn(
-      lines.flatMap(cardTextParts).filter((part) => typeof part !== 'string' && 'staysOff' in part),
+      inSight.flatMap(cardTextParts).filter((part) => typeof part !== 'string' && 'staysOff' in part),
     );
     const due = ordersFor(nodes === 'any' ? nodes : [...nodes, ...named], orders);
     const missing = due.filter(({ node }) => !ordered.includes(node)).map((order) => keepOffText(order));

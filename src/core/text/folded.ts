@@ -22,7 +22,8 @@ export const inDetails = (line: CardText): CardText => cardText`${{ says: '', is
 
 const isMark = (part: CardTextPart): boolean => typeof part !== 'string' && 'isInDetails' in part;
 
-const belongsInDetails = (line: CardText): boolean => cardTextParts(line).some((part) => isMark(part) || isBlock(part));
+export const belongsInDetails = (line: CardText): boolean =>
+  cardTextParts(line).some((part) => isMark(part) || isBlock(part));
 
 /** Moves the lines that belong in Details to the start of those. */
 export function withLinesFolded<C extends Pick<Card, 'lines' | 'details'>>(card: C): C {

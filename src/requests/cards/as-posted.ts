@@ -1,4 +1,4 @@
-import type { Card, CardDecision, CardTextPart } from '../../core/chat/card.ts';
+import type { Card, CardDecision, CardText, CardTextPart } from '../../core/chat/card.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
 import { ALL_CLUSTERS } from '../../core/commands/command.ts';
 import { redactHiddenGuestsInJson, visibilityOfRequester } from '../../core/people/guest-visibility.ts';
@@ -30,8 +30,9 @@ export function withoutUnknownClusters<C extends Card>(card: C, mayName: (cluste
     if (cluster === undefined || cluster === ALL_CLUSTERS || mayName(cluster)) return [part];
     return cardTextParts(commandText(part.command, { ...part.options, cluster: '…' }));
   };
-  const lines = card.lines?.map((line) => (typeof line === 'string' ? line : line.flatMap(inPart)));
-  return lines ? { ...card, lines } : card;
+  const inLine = (line: CardText) => (typeof line === 'string' ? line : line.flatMap(inPart));
+  const { lines, details } = card;
+  return { ...card, ...(lines && { lines: lines.map(inLine) }), ...(details && { details: details.map(inLine) }) };
 }
 
 /** Any reply may be the first one, which starts the thread. The title of the plan stays true whatever becomes of it. */

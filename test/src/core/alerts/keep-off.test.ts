@@ -11,6 +11,7 @@ import type { Advice, Card } from '../../../../src/core/chat/card.ts';
 import { defineSchedule } from '../../../../src/core/commands/schedule.ts';
 import { type FailureText, failure } from '../../../../src/core/failure.ts';
 import { cardText, cardTextAsString } from '../../../../src/core/text/card-text.ts';
+import { inDetails } from '../../../../src/core/text/folded.ts';
 import { nodePart } from '../../../../src/core/text/parts.ts';
 import { failureCard } from '../../../../src/requests/refusal-cards.ts';
 import { OPS } from '../../../support/fakes/bot-world.ts';
@@ -65,6 +66,8 @@ test('a card of trouble about the node says the order once, and leads to its ale
   expect(linesOf({ nodes: 'any' }).map(cardTextAsString)).toEqual([ORDER.replace('do', 'Do')]);
   const step = cardText`It hangs. ${nextStep({ id: 'reset', says: 'reset it.', needs: ['backup'] }, 'Then: ')}`;
   expect(linesOf({ nodes: ['backup'], lines: [step] }).map(cardTextAsString)).toEqual([`It hangs. Then: ${ORDER}`]);
+  // An order that has taken the place of a step in Details would not be seen.
+  expect(linesOf({ nodes: ['backup'], lines: [inDetails(step)] })).toHaveLength(2);
 });
 
 test.each([
