@@ -21,6 +21,7 @@ import { quotedReasonLines } from './denial-notice.ts';
 import { withEarlierFactsPlaced } from './earlier-facts.ts';
 import { failedRunCard, unknownResultCard } from './failed-cards.ts';
 import { hasOutlivedItsEnd, isExpiredRemoval, offersToAskAgain, repeatOf, whatIsLeft } from './never-ran.ts';
+import { withRemediesFolded } from './one-step.ts';
 import { buttonRef, planCard, previewOfSeveral, type RequestCardContext, requestFooter } from './plan-card.ts';
 import { awaitingSetTimeCard, missedSetTimeCard } from './set-time-cards.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
@@ -32,7 +33,11 @@ const MAX_COMMAND_LENGTH = 200;
 
 /** Makes the one card of a request, in whatever state it is. A command's own preview and result are in its handler. */
 export function requestCard(request: RequestRecord, scene: RequestCardContext): CardWithOffers {
-  const ofFailure = (card: Card) => fitFailureToCard(withProgress(card, request, scene), request.id, scene.root);
+  const ofFailure = (written: Card) => {
+    const card = withProgress(written, request, scene);
+    const lines = withRemediesFolded(card.lines ?? [], scene.steps);
+    return fitFailureToCard({ ...card, lines }, request.id, scene.root);
+  };
   const { at, risks } = request.plan;
   if (at && request.state === 'approved' && !request.note) return awaitingSetTimeCard(request, at, scene);
   if (at && request.state === 'expired') return missedSetTimeCard(request, at, scene);

@@ -11,8 +11,10 @@ import { mayBeRepeated } from '../../core/plans/private-options.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import { optionsWithoutSetTime } from '../../core/plans/set-time.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
+import { inDetails } from '../../core/text/folded.ts';
 import { listAtMost } from '../../core/text/format.ts';
 import { capitalizeUnlessName, linesOfNote } from '../refusal-cards.ts';
+import { isNextStep } from './one-step.ts';
 import { type RequestCardContext, requestFooter } from './plan-card.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
 
@@ -50,7 +52,7 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
     ...leftDownLines(request, scene),
     ...leftLines,
     ...stepWarningLines(request, scene.steps),
-  ];
+  ].flatMap<CardText>((line) => (typeof line === 'string' ? line.split('\n') : [line]));
   if (isStopped && aftermath.keepsIndependentSteps && !hasStages(request.plan)) {
     const begun = new Set(scene.steps.filter(({ state }) => state !== 'pending').map(({ name }) => name));
     const notBegun = request.plan.steps.filter(({ name }) => !begun.has(name));
@@ -62,14 +64,17 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
   const progress = scene.command?.progress?.(request.plan, { ...request, steps: scene.steps });
   const isUnfinished = scene.command?.plansWhatIsLeft && stops.length === 0 && !aftermath.isClosed;
   const offersRest = isUnfinished || (!progress && stops.some(({ body }) => body['stoppedBy'] !== 'person'));
-  const lead = isUnfinished ? 'Next: fix the cause, then go on with the rest' : 'To go on with the rest';
+  // The rest comes after any other step, and keeps its button.
+  const isLater = !progress && lines.some(isNextStep);
+  const lead = isUnfinished && !isLater ? 'Next: fix the cause, then go on with the rest' : 'To go on with the rest';
   const typed = formatCommandLine(command, options);
-  if (offersRest && mayBeRepeated(request, typed)) lines.push(cardText`${lead}: ${asCode(scene.root + typed)}`);
+  const goOn = cardText`${lead}: ${asCode(scene.root + typed)}`;
+  if (offersRest && mayBeRepeated(request, typed)) lines.push(isLater ? inDetails(goOn) : goOn);
   if (commands.length > 0) lines.push('To check or clear it by hand:');
   return {
     title: `${resultInWords(aftermath, isStopped)}: ${titleInSentence(request.plan)}`,
     tone: aftermath.isClosed ? 'plain' : 'bad',
-    lines: lines.flatMap<CardText>((line) => (typeof line === 'string' ? line.split('\n') : [line])),
+    lines,
     offers: offersRest ? [{ label: 'Go on with the rest', command, options }] : undefined,
     code: commands.length > 0 ? commands : undefined,
     details: begunStepLines(scene.steps, [request.note, ...stillThere].join('\n')),

@@ -14,13 +14,14 @@ import { optionsWithoutSetTime } from '../../core/plans/set-time.ts';
 import { sameRequestFor } from '../../core/plans/some-guests.ts';
 import { lostClusterOf } from '../../core/recovery/lost-cluster.ts';
 import { asCode, cardText, cardTextAsString } from '../../core/text/card-text.ts';
-import { inPieces } from '../../core/text/folded.ts';
+import { inDetails, inPieces } from '../../core/text/folded.ts';
 import { countOf } from '../../core/text/format.ts';
 import { outcomeRows } from '../../core/text/outcome-rows.ts';
 import { hasOwnCommand, sayOnce } from '../../core/text/say-once.ts';
 import { truncate } from '../../core/text/untrusted.ts';
 import { isJointRecovery } from '../../runs/queue.ts';
 import { failureInWords } from '../cards/failed-cards.ts';
+import { isNextStep, withRemediesFolded, withStepsOfGuestsFolded } from '../cards/one-step.ts';
 import { type RequestCardContext, requestFooter } from '../cards/plan-card.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from '../cards/step-lines.ts';
 import { fitFailureToCard } from '../cards/whole-plan.ts';
@@ -88,10 +89,17 @@ export function jointResultCard(
     ...(isFolded ? resultTitles(done) : []),
     ...(summary?.details ?? joinTexts(done, 'details', guests.length)),
   ];
+  const tone = state === 'done' ? toneIfDone : 'bad';
+  const ofGuests = [
+    ...withRemediesFolded(problems, scene.steps),
+    ...listGuestsByState(inState(guests, 'not-begun')),
+    ...results,
+    ...notes,
+  ];
   const card: CardWithOffers = {
     title: `${result}: ${titleInSentence(plan)}`,
-    tone: state === 'done' ? toneIfDone : 'bad',
-    lines: [...problems, ...listGuestsByState(inState(guests, 'not-begun')), ...results, ...notes, ...next],
+    tone,
+    lines: tone === toneIfWell ? [...ofGuests, ...next] : withOneStep(ofGuests, next),
     code: code.length > 0 ? code : undefined,
     offers: [
       ...offers,
@@ -102,7 +110,8 @@ export function jointResultCard(
     footer: requestFooter(request, scene),
   };
   const fitted = fitFailureToCard(card, id, scene.root);
-  if (fitted === card) return card;
+  const isShortened = fitted.files !== undefined;
+  if (!isShortened) return card;
 
   const text = [...problems, ...notes, ...results].map((line) => truncate(cardTextAsString(line), LONGEST_CARD_LINE));
   const lines = [
@@ -112,6 +121,14 @@ export function jointResultCard(
     cardText`… This card is shortened. Every step: ${asCode(`${scene.root}run show ${id}`)}`,
   ];
   return { ...fitted, lines: [...lines, ...next] };
+}
+
+/** `goOn` is what the run as a whole asks for. Its command for the rest comes after any step, and keeps its button. */
+function withOneStep(ofGuests: readonly CardText[], goOn: readonly CardText[]): readonly CardText[] {
+  const lines = withStepsOfGuestsFolded(ofGuests, goOn.some(isNextStep));
+  const hasStep = [...lines, ...goOn].some(isNextStep);
+  const isLater = (line: CardText) => hasStep && !isNextStep(line) && typeof line !== 'string';
+  return [...lines, ...goOn.map((line) => (isLater(line) ? inDetails(line) : line))];
 }
 
 const runOf = ({ request, scene }: MemberResult) => ({ plan: request.plan, run: { ...request, steps: scene.steps } });

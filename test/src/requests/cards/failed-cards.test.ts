@@ -156,6 +156,16 @@ const oneStartedOneOff = rebooted(
   row('start 103', 'done'),
   row('start 104', 'pending', { result: LEFT_ALONE }),
 );
+const outOfSpace = (name: string) => row(name, 'failed', { note: `out of space\nNext: free space for ${name}` });
+const withRemedy: Scenario = {
+  request: { note: 'a: out of space\nNext: free space for a' },
+  steps: [outOfSpace('a')],
+};
+const withTwoRemedies: Scenario = {
+  request: { note: 'a: out of space\nNext: free space for a\nb: out of space\nNext: free space for b' },
+  steps: ['a', 'b'].map(outOfSpace),
+};
+const isOff = { progress: () => ({ lines: ['It is off.', 'Next: start it'] }) };
 const longNote = Array.from({ length: 40 }, (_, n) => `${n + 10}`.repeat(200)).join('\n');
 const wholeNoteAsFile = expect.objectContaining({
   name: 'run-r1.txt',
@@ -178,6 +188,9 @@ describe('failed', () => test.each<Case>([
   ['by a stop, and undone', { ...broke, ...two, ...stoppedBy('person'), steps: [row('a', 'undone')] }, { title: /^Stopped, undone/, lines: ['It broke'] }],
   ['since a check refused one step', { ...broke, ...stoppedBy('check', 'result') }, { title: /^FAILED/, lines: ['It broke', /\/pve ct start vmid:103$/], offers: [offerToStart] }],
   ['by a check, with a command that offers the rest itself', offersTheRest, { lines: ['It broke', 'so far', /by hand/], offers: undefined }],
+  ['with a remedy, after which the rest can go on', { ...withRemedy, command: { plansWhatIsLeft: true } }, { lines: [/space$/, 'Next: free space for a', CLEAN], details: [/^To go on with the rest: /, /failed$/], offers: [offerToStart] }],
+  ['with a remedy, and a guest that is off', { ...withRemedy, command: isOff }, { lines: [/space$/, CLEAN, 'It is off.', 'Next: start it'], details: [/space$/, 'Next: free space for a', /failed$/] }],
+  ['with two remedies', withTwoRemedies, { lines: [/space$/, 'Next: free space for a', 'b: out of space', CLEAN], details: ['b: out of space', 'Next: free space for b', /failed$/, /failed$/] }],
   ['in a stage', stoppedInStage, { lines: ['It broke', 'a: is half done'] }],
   ['after a step of a stage', { ...broke, ...staged, steps: [row('a', 'done'), row('b', 'failed')] }, { title: /in part/ }],
   ['at the first step of a stage', { ...broke, ...staged, steps: [row('a', 'failed')] }, { title: /^FAILED:/ }],

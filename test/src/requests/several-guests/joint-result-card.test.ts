@@ -5,6 +5,8 @@ import { rebootStep } from '../../../../src/core/operations/guest/power.ts';
 import { joinMembers } from '../../../../src/core/plans/members.ts';
 import { completePlan, type Plan } from '../../../../src/core/plans/plan.ts';
 import type { RequestRecord, RequestState, StepState } from '../../../../src/core/plans/request.ts';
+import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
+import { withLinesFolded } from '../../../../src/core/text/folded.ts';
 import { requestCard } from '../../../../src/requests/cards/cards.ts';
 import type { RequestCardContext } from '../../../../src/requests/cards/plan-card.ts';
 import { messageProblems } from '../../../support/oracles/discord-message.ts';
@@ -129,4 +131,14 @@ test('a line or detail of the result names its guests, unless it holds for all',
   expect(done.details).toEqual([expect.stringMatching(/^102 \S+: It has no agent/)]);
   const { lines } = cardOf('failed', ['done', 'done', 'failed']);
   expect(lines).toContainEqual(expect.stringMatching(/^101 \S+, 102 \S+: It was offline/));
+});
+
+test('a card about trouble has the step of one guest, and Details has those of the others and the rest', () => {
+  const vmids = [101, 102, 103, 104];
+  const { lines, details } = withLinesFolded(cardOf('failed', ['done', 'done', 'failed'], { vmids }));
+  expect(lines?.slice(-2)).toEqual(['Next: ct show vmid:101', 'Details has the steps for the other guests.']);
+  expect(details?.slice(0, 2).map(cardTextAsString)).toEqual([
+    'Next: ct show vmid:102',
+    expect.stringMatching(/^To go on with the rest: /),
+  ]);
 });
