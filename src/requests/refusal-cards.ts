@@ -4,6 +4,7 @@ import { type Failure, failure } from '../core/failure.ts';
 import type { Person } from '../core/people/person.ts';
 import type { PolicyVerdict } from '../core/people/policy.ts';
 import { cardTextAsString, cardTextLines, joinLines, mapCardTextWords, untyped } from '../core/text/card-text.ts';
+import { inDetails } from '../core/text/folded.ts';
 import { capitalize } from '../core/text/format.ts';
 
 /** These cards say why something did not happen. Only the person who asked sees them. */
@@ -16,6 +17,7 @@ export function failureCard(failure: Failure, details: readonly string[] = []): 
   // Starting a node is the obvious way to regain quorum, whether the refusal names one or not.
   const { kind, nodes = kind === 'no-quorum' ? 'any' : undefined } = failure;
   if (cardTextAsString(failure.next)) lines.push(stepOfFailure(failure));
+  lines.push(...(failure.details ?? []).map(inDetails));
   let card: Card = { title: failure.what, tone: isSerious ? 'bad' : 'warning', lines, nodes };
   if (details.length > 0) card = { ...card, details };
   return { ...card, private: true };

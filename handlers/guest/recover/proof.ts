@@ -57,7 +57,8 @@ export async function requireNodeUnreachable(guest: Guest, context: PlanContext)
     const noun = GUEST_NOUN[guest.type];
     throwRefusal('conflict', {
       why: `The guest’s node ${node} is online`,
-      next: cardText`start it there: ${commandText(`${noun} start`, { vmid: guest.vmid })}, or move it: ${commandText(`${noun} migrate`, { vmid: guest.vmid })}`,
+      next: cardText`start it there: ${commandText(`${noun} start`, { vmid: guest.vmid })}`,
+      details: [cardText`To move it instead: ${commandText(`${noun} migrate`, { vmid: guest.vmid })}`],
       ...(guest.status === 'running' ? { needless: true } : { sparesOthers: true }),
     });
   }

@@ -28,16 +28,21 @@ export class Obstacles {
         all.push(asConflict(error));
       }
     }
-    const [first] = all;
+    const [first, ...later] = all;
     if (!first) return;
-    if (all.length === 1) throw first;
-    const lines = all.flatMap(({ failure: { why, next } }, index) => [
-      cardText`${index + 1}. ${why}.`,
-      cardText`→ ${next}`,
-    ]);
-    const next = 'fix all of these, in this order, and ask again';
-    const offers = all.flatMap((one) => one.offers);
-    throwRefusal('conflict', { why: joinLines(lines), next, offers });
+    if (later.length === 0) throw first;
+    const reasons = all.map(({ failure: { why } }, index) => cardText`${index + 1}. ${why}.`);
+    throwRefusal('conflict', {
+      why: joinLines([...reasons, 'Fix these in this order, and ask again. Details has the later steps.']),
+      next: first.failure.next,
+      details: all.flatMap(({ failure: { next, details = [] } }, index) =>
+        index === 0 ? details : [cardText`For ${index + 1}: ${next}`, ...details],
+      ),
+      offers: [
+        ...first.offers,
+        ...later.flatMap(({ offers }) => offers).map((one) => ({ ...one, isInDetails: true as const })),
+      ],
+    });
   }
 }
 

@@ -1,11 +1,10 @@
 import type { CardText, CommandOffer } from '../../../src/core/chat/card.ts';
 import type { Backup, Guest } from '../../../src/core/cluster/cluster.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
-import { aside, cardText, commandText } from '../../../src/core/text/card-text.ts';
 
 /**
- * The ways on where an overwrite cannot trust its backup. A test and a copy need room, so each is named in an aside,
- * which goes with its button if that would be refused.
+ * The ways on where an overwrite cannot trust its backup. A test and a copy need room, so they are only buttons, which
+ * go if they would be refused.
  */
 export function waysToProve(
   { type, vmid }: Pick<Guest, 'type' | 'vmid'>,
@@ -14,11 +13,9 @@ export function waysToProve(
   const options = { vmid: String(vmid), from: volid };
   const test = { label: 'Test backup first', command: 'backup test', options: { ...options, before: 'overwrite' } };
   const copy = { label: 'Restore as a copy', command: `${GUEST_NOUN[type]} restore`, options };
-  const always =
+  const next =
     /:backup\/(ct|vm)\//.test(volid) && !failedToUnpack
       ? 'verify the backup on the Backup Server, which needs no room, and ask again'
       : 'choose another backup with from:';
-  const orTest = aside`. Or test it: ${commandText(test.command, test.options)}`;
-  const orCopy = aside`. Or restore a copy: ${commandText(copy.command, copy.options)}`;
-  return { next: cardText`${always}${orTest}${orCopy}`, offers: [test, copy] };
+  return { next, offers: [test, copy] };
 }

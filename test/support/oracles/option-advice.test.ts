@@ -18,6 +18,6 @@ test.each([
 });
 
 test('the advice for each of several obstacles counts', () => {
-  const failure = { why: '1. It cannot.\n→ add down:yes', next: 'fix all of these' };
+  const failure = { next: 'free some space', details: ['For 2: add down:yes'] };
   expect(misfitAdvice(failure, commandNamed('ct recover'), [])).toHaveLength(1);
 });

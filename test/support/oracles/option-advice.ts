@@ -22,12 +22,11 @@ const optionsIn = (text: string): readonly string[] =>
 
 /** Says what is wrong with the advice of a refusal. `typed` names the options that were given. */
 export function misfitAdvice(
-  { why, next }: Pick<PlainFailure, 'why' | 'next'>,
+  { next, details = [] }: Pick<PlainFailure, 'next' | 'details'>,
   command: Pick<Command, 'name' | 'options'>,
   typed: readonly string[],
 ): readonly string[] {
-  // A refusal with several obstacles has the advice for each behind an arrow.
-  const advice = [...why.split('\n').filter((line) => line.startsWith('→')), next];
+  const advice = [next, ...details];
   const own = (name: string) => ownOptionName(command, name);
   const wasTyped = (name: string) => typed.map(own).includes(own(name));
   return advice.flatMap((sentence) => {
