@@ -5,6 +5,7 @@ import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { inDetails } from '../../../src/core/text/folded.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { dangersOf, previewCard, resultCard } from '../../cards/change-cards.ts';
 import type { OnwardWay, SetAsideIntent } from './intent.ts';
@@ -75,8 +76,12 @@ export function resultOfSetAsides(plans: readonly AsidePlan[]): CardWithOffers {
   const kept = plans.find(({ intent }) => intent.asideBy === 'bot');
   if (kept) {
     const back = commandText('recover', { vmid: kept.target.id, target: kept.intent.node, cluster: kept.cluster });
-    lines.push(cardText`The disks are kept. To take a guest back as it is: ${back}`);
+    const wayBack = cardText`To take a guest back as it is: ${back}`;
+    const goesOn = plans.some(({ intent }) => intent.onward || intent.asideBy !== 'bot');
+    if (goesOn) lines.push('The disks are kept.', inDetails(wayBack));
+    else lines.push(cardText`The disks are kept. ${wayBack}`);
   }
+  const step = lines.length;
   const forRoot = new Set(plans.filter(({ intent }) => intent.asideBy === 'root').map(({ intent }) => intent.node));
   if (forRoot.size > 0)
     lines.push(
@@ -90,17 +95,24 @@ export function resultOfSetAsides(plans: readonly AsidePlan[]): CardWithOffers {
   if (goes('overwrite'))
     lines.push('If an older copy is still there, that is an overwrite, whose plan has a button for the newer backup.');
   if (goes('fetch')) lines.push('The other cluster has the current copy. The button moves it here, whenever you want.');
-  const offers = [...finishOffers(unfinished), ...onwardOffers(plans)];
+  // What is not set aside yet comes first. The way on keeps its button, and has its words in Details.
+  const mustFinish = forRoot.size > 0 || unfinished.length > 0;
+  const onward = onwardOffers(plans).map((offer) => (mustFinish ? { ...offer, style: undefined } : offer));
+  const offers = [...finishOffers(unfinished), ...onward];
+  const shown = lines.map((line, n) => (mustFinish && n > step ? inDetails(line) : line));
   // A large backup may end while nobody looks, and the buttons last only an hour.
-  lines.push(...offers.map(({ command, label, options }) => cardText`${label}: ${commandText(command, options)}`));
-  return { title: '', tone: 'good', lines, offers };
+  const commands = offers.map(({ command, label, options }, n) => {
+    const line = cardText`${label}: ${commandText(command, options)}`;
+    return n === 0 && forRoot.size === 0 ? line : inDetails(line);
+  });
+  return { title: '', tone: 'good', lines: [...shown, ...commands], offers };
 }
 
 function finishOffers(plans: readonly AsidePlan[]): readonly CommandOffer[] {
   const [first] = plans;
   if (!first) return [];
   const options = { vmid: plans.map(({ target }) => target.id).join(), aside: 'yes', cluster: first.cluster };
-  return [{ label: 'Finish setting aside', command: 'shutdown', options, plansSlowly: true }];
+  return [{ label: 'Finish setting aside', style: 'primary', command: 'shutdown', options, plansSlowly: true }];
 }
 
 function onwardOffers(plans: readonly AsidePlan[]): readonly CommandOffer[] {

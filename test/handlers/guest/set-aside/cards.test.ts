@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { resultOfSetAsides } from '../../../../handlers/guest/set-aside/cards.ts';
 import type { OnwardWay } from '../../../../handlers/guest/set-aside/intent.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
+import { withLinesFolded } from '../../../../src/core/text/folded.ts';
 import { formatCommandLine } from '../../../../src/core/text/format-command-line.ts';
 import { withoutUnknownClusters } from '../../../../src/requests/cards/as-posted.ts';
 
@@ -23,6 +24,18 @@ test.each<[string, object[], string[]]>([
   expect(offers.map(({ command, options }) => [command, ...Object.values(options)].join(' '))).toEqual(expected);
   for (const { command, options } of offers)
     expect(lines.map(cardTextAsString).join()).toContain(formatCommandLine(command, options));
-  const shown = withoutUnknownClusters({ title: '', tone: 'good', lines }, (cluster) => cluster === 'prod');
+  const card = withLinesFolded({ title: '', tone: 'good', lines } as const);
+  const shown = withoutUnknownClusters(card, (cluster) => cluster === 'prod');
   expect(JSON.stringify([shown, offers.map(({ label }) => label)])).not.toContain('spare');
+});
+
+// biome-ignore format: this is a table
+test.each([
+  ['bot', ['The disks are kept.', /^Next: restore/, /^Restore and start 100 there: /], ['Restore and start 100 there']],
+  ['second-request', [/^Next: finish/, /^Finish setting aside: /], ['Finish setting aside']],
+  ['root', [/^Next: type/], []],
+])('a guest that is set aside by %s has one step, and only its button is green', (asideBy, expected, green) => {
+  const { lines = [], offers = [] } = withLinesFolded(resultOfSetAsides([done(100, 'restore', { asideBy })] as never));
+  expect(lines.map(cardTextAsString)).toEqual(expected.map((line) => expect.stringMatching(line)));
+  expect(offers.filter(({ style }) => style === 'primary').map(({ label }) => label)).toEqual(green);
 });
