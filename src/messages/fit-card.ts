@@ -98,7 +98,7 @@ export function fitCardToSetup<C extends CardWithOffers>(
   );
   const ownCode = card.code?.filter((own) => !blocks.some((block) => block.endsWith(`\n${own}`))) ?? [];
   // Two different deeds must never be pasted at once, unless they are the parts of one step.
-  const deeds = Map.groupBy(shown, ({ command }) => ofStep.length > 0 || command);
+  const deeds = Map.groupBy(shown, ({ command }) => ofStep.length > 0 || command.name.replace(/^(?:ct|vm) /, ''));
   const joined = [...deeds.values()].flatMap((same) => blocksByNode(same.flatMap(({ byHand }) => byHand ?? [])));
   const onCard = isAboutTrouble(card) ? joined : blocks;
   const code = [...new Set([...ownCode, ...(rootLines.length > 0 ? rootLines : onCard)])];

@@ -1,7 +1,7 @@
 import type { Advice } from '../chat/card.ts';
 import { unlessFailed } from '../failure.ts';
 import { asCode, cardText } from '../text/card-text.ts';
-import { bold, nodePart } from '../text/parts.ts';
+import { BREAK, bold, nodePart } from '../text/parts.ts';
 import type { ClusterReader } from './cluster.ts';
 import type { ClusterMember, Membership } from './membership.ts';
 
@@ -12,8 +12,6 @@ export const REBOOT_LOSES_QUORUM =
 
 /** A node that has just booted answers without quorum too, and then runs no guest at all. */
 export const GUESTS_WITHOUT_QUORUM = 'No guest can start, even after a boot. Any that still run stay up';
-
-const BREAK = { says: ' ', isBreak: true } as const;
 
 /** The advice is one text, so that no step is left standing where a card withdraws it. */
 export function adviceToGoOnAlone(

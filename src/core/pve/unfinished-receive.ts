@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { CardText } from '../chat/card.ts';
 import { asCode, cardText } from '../text/card-text.ts';
+import { BREAK, joinText } from '../text/parts.ts';
 
 /**
  * If a node dies while it replicates a disk, `pvesm import` keeps waiting on the target. When TCP gives up, or the node
@@ -30,9 +31,14 @@ export const showRollbacksLine = (vmid?: number): string =>
 export const describeUncheckedReceive = (node: string): string =>
   `Not checked: an unfinished replication on ${node} can roll a disk back at any moment, especially when the failed node returns.`;
 
-/** Returns a line for each node that these guests were moved to. */
-export const uncheckedReceiveLines = (moved: readonly Readonly<{ vmid: number; to: string }>[]): CardText[] =>
-  [...Map.groupBy(moved, ({ to }) => to)].map(([node, guests]) => {
-    const line = endReceiveLine(guests.map(({ vmid }) => vmid));
-    return cardText`${describeUncheckedReceive(node)} First end any, as root there: ${asCode(line)}`;
+/** Warns once, and has root's line for each node that these guests were moved to. */
+export function uncheckedReceiveLines(moved: readonly Readonly<{ vmid: number; to: string }>[]): CardText[] {
+  const byNode = [...Map.groupBy(moved, ({ to }) => to)];
+  if (byNode.length === 0) return [];
+  const ends = byNode.map(([node, guests]) => {
+    const line = asCode(endReceiveLine(guests.map(({ vmid }) => vmid)));
+    return byNode.length === 1 ? cardText` ${line}` : cardText`${BREAK}${node}: ${line}`;
   });
+  const warning = describeUncheckedReceive(byNode.map(([node]) => node).join(' or '));
+  return [cardText`${warning} First end any, as root there:${joinText(ends, '')}`];
+}

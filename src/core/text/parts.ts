@@ -56,6 +56,9 @@ export const bold = (words: string | CardName): CardBold => ({
   isBold: true,
 });
 
+/** A space at which a chat begins a new line. */
+export const BREAK = { says: ' ', isBreak: true } as const;
+
 export const isQuote = (part: CardTextPart): boolean => typeof part !== 'string' && 'isQuoted' in part;
 
 /** Writes `, for 1 min 3 s` in a title. */

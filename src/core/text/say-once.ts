@@ -12,7 +12,7 @@ export interface GuestText {
   readonly says: CardText;
 }
 
-type Slot = 'heading' | 'subject' | 'unnamed' | 'opening' | 'guest' | 'option' | 'figure' | 'words';
+type Slot = 'heading' | 'subject' | 'unnamed' | 'opening' | 'guest' | 'option' | 'number' | 'figure' | 'words';
 type BySlot = Partial<Record<Slot, string>>;
 type Piece = { readonly slot: Slot; readonly says: string; readonly part: number };
 type Sentence = GuestText & { readonly pieces: readonly Piece[] };
@@ -24,6 +24,7 @@ const FOR_SOME: BySlot = {
   opening: 'The guest',
   guest: 'the guest',
   option: 'vmid:…',
+  number: 'the same number',
 };
 /** So many guests stand before their sentence. More would bury it, so they follow it. */
 const MOST_IN_FRONT = 3;
@@ -52,7 +53,8 @@ function slotsOf({ vmid, name }: Named, isShared: boolean): BySlot {
   // A bare name counts only inside a sentence, since a tag or a pool may be called like the guest.
   const guest = `(?<!\\S)(?:${label}|${word}(?=’s| [a-z]))`;
   const inFront = { heading: `^${label}: `, subject: `^(?!${guest}${NEGATION})${guest}` };
-  return { ...inFront, opening: `(?<=^|\\. )${guest}`, guest, option: `vmid:${vmid}\\b`, ...ofAnyGuest };
+  const byNumber = { option: `vmid:${vmid}\\b`, number: `the number ${vmid}\\b` };
+  return { ...inFront, opening: `(?<=^|\\. )${guest}`, guest, ...byNumber, ...ofAnyGuest };
 }
 
 /** Splits a text at its slots. Each piece is worded so that it holds for other guests too. */

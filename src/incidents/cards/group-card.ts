@@ -41,12 +41,16 @@ export function groupCard(
   const openRows = [...new Map(open.flatMap(problemRows).map((row) => [row.join(), row])).values()];
   const endedRows = ended.map((news) => [rowName(news), news.unseen ? 'no longer seen' : 'OK again']);
   const sharedError = open.every(({ kind }) => isFailedBackup(kind)) ? sharedReason(openRows) : undefined;
-  const shownRows = sharedError ? openRows.map(([name]) => [name, 'failed']) : openRows;
+  const down = guestsDownTogether(open);
+  const otherRows = openRows.filter((row) => !down.names.includes(row[0]));
+  const shownRows = sharedError
+    ? openRows.map(([name]) => [name, 'failed'])
+    : [...otherRows, ...down.names.map((name) => [name, 'down'])];
   const table = membersTable([...shownRows, ...endedRows]);
   if (state === 'resolved' || open.length === 0) return { title: endedGroupTitle(members), lines: [], table };
 
   const steps = nextSteps(open);
-  const reasons = sharedError ? [sharedError] : commonReasonLines(openRows.map(([, reason]) => reason));
+  const reasons = sharedError ? [sharedError] : commonReasonLines(otherRows.map(([, reason]) => reason));
   const okAgainCount = ended.filter(({ unseen }) => !unseen).length;
   if (open.length > 1 && open.every(({ kind }) => kind === 'replication-failed')) {
     const errors = replicationErrors(open);
@@ -64,8 +68,22 @@ export function groupCard(
       code: steps.code,
     };
   }
-  const lines = [...reasons, ...steps.lines];
+  const lines = [...(down.names.length > 0 && otherRows.length < 2 ? [] : reasons), ...down.lines, ...steps.lines];
   return { title: openTitle(open, okAgainCount), lines, table, code: steps.code };
+}
+
+/** Such guests differ only in their times. Each reason stands once, with the earliest, and Details has every guest's. */
+function guestsDownTogether(open: readonly News[]): { names: string[]; lines: CardText[] } {
+  const down = open.filter(({ kind, facts }) => kind === 'guest-down' && facts?.reason !== undefined);
+  if (down.length < 2) return { names: [], lines: [] };
+  const earliestFirst = down.toSorted((a, b) => (a.startedAt ?? 0) - (b.startedAt ?? 0));
+  const lines = [...Map.groupBy(earliestFirst, (news) => causeOfError(shortReason(news))).values()].flatMap((alike) => {
+    const lineOf = (some: readonly News[]) =>
+      cardText`${namesOfGuests(some.flatMap(guestsWithProblem))}: ${some.map(shortReason)[0] ?? ''}`;
+    const byTime = [...Map.groupBy(alike, shortReason).values()];
+    return [lineOf(alike), ...(byTime.length > 1 ? byTime.map(lineOf).map(inDetails) : [])];
+  });
+  return { names: down.map(rowName), lines };
 }
 
 /** Each error is quoted once, with the guests that have it. Details has every job, with the time of its copy. */
@@ -205,7 +223,7 @@ function membersToActOn(open: readonly News[]): readonly News[] {
   return causes.length === 0 || (causes.length === 1 && isOneAction) ? others : causes;
 }
 
-const isKeptOff = ({ advice }: News): boolean => advice?.id === 'keep-off';
+export const isKeptOff = ({ advice }: News): boolean => advice?.id === 'keep-off';
 
 /**
  * Members with the same step share it. The card has the first step, and Details the others. An order to keep a node off

@@ -4,12 +4,13 @@ import { severityRank } from '../../core/alerts/severity.ts';
 import type { Card, CardText, CommandOffer } from '../../core/chat/card.ts';
 import { SITE_LINK_CUT, SYSTEM_NAMES, type SystemName } from '../../core/systems/systems.ts';
 import { cardText } from '../../core/text/card-text.ts';
+import { codeBlock, inDetails } from '../../core/text/folded.ts';
 import { countOf, listFirstNames } from '../../core/text/format.ts';
 import { joinText } from '../../core/text/parts.ts';
 import { newsHeadline } from '../grouping/ending.ts';
 import { affectsAllNodes, mayBeNetworkFault } from '../grouping/system-groups.ts';
 import { shellBlock, titleOf } from '../news-text.ts';
-import { describeNewsSubject, endedGroupTitle, membersTable } from './group-card.ts';
+import { describeNewsSubject, endedGroupTitle, isKeptOff, membersTable } from './group-card.ts';
 
 /** Several problems of the systems under the guests share this card: their likely cause, what they mean, and what to do. */
 
@@ -28,19 +29,26 @@ export function systemsCard(members: readonly News[]): Pick<Card, 'title' | 'lin
   const table = membersTable([...open, ...ended].map((news) => [describeNewsSubject(news), newsHeadline(news)]));
   if (open.length === 0) return { title: endedTitle(sortCausesFirst(ended)), table };
 
-  const isFew = open.length <= MAX_DESCRIBED;
+  // Guests that went down together would all say the same.
+  const isFew = open.length <= MAX_DESCRIBED && open.filter(({ kind }) => kind === 'guest-down').length < 2;
   const described = isFew ? open : firstOfEachKind(open);
   const worst = open.reduce((most, news) => (severityRank(news.severity) > severityRank(most.severity) ? news : most));
   const cause = findLikelyCause(open);
   const withOwnSteps = cause ? urgentProblems(open, worst) : described;
-  const steps = withOwnSteps.slice(0, MAX_DESCRIBED);
+  const steps = withOwnSteps.slice(0, MAX_DESCRIBED).filter(({ advice }) => advice);
+  const { orders = [], others = [] } = Object.groupBy(steps, (news) => (isKeptOff(news) ? 'orders' : 'others'));
+  // The card has one step, which is that of the likely cause if there is one.
+  const shown = [...orders, ...others.slice(0, cause ? 0 : 1)];
+  const later = others.filter((news) => !shown.includes(news));
 
-  const lines = meaningLines(described, open);
+  const lines = meaningLines(described, open, isFew);
   if (cause) {
     lines.unshift(`These began together. Likely cause: ${cause.explanation}.`);
     lines.push(nextStep({ id: 'check-network', says: cause.next, needs: [] }));
   }
-  for (const { advice } of steps) lines.push(...adviceLines(advice, cause ? 'Then: ' : undefined));
+  lines.push(...shown.flatMap(({ advice }) => adviceLines(advice)));
+  lines.push(...later.flatMap(({ advice }) => adviceLines(advice, cause ? 'Then: ' : undefined)).map(inDetails));
+  lines.push(...(shellBlock(later) ?? []).map((block) => codeBlock(block)));
 
   let title = titleOf(worst);
   if (cause && !isSiteLink(worst)) title = `${cause.title}: ${title}`;
@@ -48,7 +56,7 @@ export function systemsCard(members: readonly News[]): Pick<Card, 'title' | 'lin
   return {
     title,
     lines,
-    code: shellBlock(steps),
+    code: shellBlock(shown),
     table: isFew && ended.length === 0 ? undefined : table,
   };
 }
@@ -70,11 +78,11 @@ function urgentProblems(open: readonly News[], worst: News): readonly News[] {
   return [...new Set(urgent)].filter((news) => !isSiteLink(news));
 }
 
-function meaningLines(described: readonly News[], open: readonly News[]): CardText[] {
+function meaningLines(described: readonly News[], open: readonly News[], isFew: boolean): CardText[] {
   if (open.length === 1) return open.flatMap((news) => news.lines);
   return described.map((news) => {
     const { title, lines } = news;
-    if (open.length <= MAX_DESCRIBED) return joinText([cardText`${title}.`, ...lines], ' ');
+    if (isFew) return joinText([cardText`${title}.`, ...lines], ' ');
     const moreCount = open.filter(({ kind }) => kind === news.kind).length - 1;
     const more = moreCount > 0 ? ` (and ${moreCount} more)` : '';
     return joinText([cardText`${title}${more}.`, ...lines.slice(0, 1)], ' ');

@@ -1,6 +1,12 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { showRollbacksLine } from '../../../../src/core/pve/unfinished-receive.ts';
+import {
+  endReceiveLine,
+  showRollbacksLine,
+  uncheckedReceiveLines,
+} from '../../../../src/core/pve/unfinished-receive.ts';
+import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
+import { splitAtBreaks } from '../../../../src/messages/command-prefix.ts';
 
 test.each([
   ['zfs rollback -r -- rpool/data/vm-102-disk-1@__replicate_102-0_1798861568__', true],
@@ -10,4 +16,16 @@ test.each([
 ])('the check of the disks of 102 shows "%s": %s', (entry, isShown) => {
   const script = `zpool() { echo '2027-01-02.04:03:00 ${entry}'; }; ${showRollbacksLine(102)}`;
   expect(spawnSync('sh', ['-c', script], { encoding: 'utf8' }).stdout.includes(entry)).toBe(isShown);
+});
+
+test('guests on two nodes get one warning, and each node gets the line for its own guests', () => {
+  const lines = uncheckedReceiveLines([
+    { vmid: 103, to: 'ovh3' },
+    { vmid: 104, to: 'ovh4' },
+  ]);
+  expect(lines.flatMap(splitAtBreaks).map(cardTextAsString)).toEqual([
+    expect.stringMatching(/^Not checked: .* on ovh3 or ovh4 .* as root there:$/),
+    `ovh3: ${endReceiveLine([103])}`,
+    `ovh4: ${endReceiveLine([104])}`,
+  ]);
 });

@@ -143,3 +143,18 @@ test('a replication that fails for many guests quotes each error once, and names
   const runs = incidentOffers(alert, cardContext, (command) => command === 'replication run');
   expect(runs.map(({ isInDetails }) => isInDetails)).toEqual([true, true, true]);
 });
+
+test('guests that are down for one reason have it once, with the earliest time', () => {
+  const since = (vmid: number, minute: number): News => ({
+    ...down(vmid, 'pve'),
+    startedAt: minute,
+    facts: { reason: `down since 10:${minute}: its start failed` },
+  });
+  const { lines, details, table } = drawnCard(group(since(404, 28), since(502, 27)), cardContext);
+  expect(lines).toEqual(['502, 404: down since 10:27: its start failed']);
+  expect(table?.rows).toEqual([
+    ['404', 'down'],
+    ['502', 'down'],
+  ]);
+  expect(details).toContain('404: down since 10:28: its start failed');
+});

@@ -58,9 +58,9 @@ describe('a share that hangs on every node', () => {
     expect(titles(after([onlyLeg, trouble('san', 'path', 'ovh1'), share])).join()).not.toContain('Likely');
   });
 
-  test('keeps its step on the card of a dead switch', () => {
+  test('keeps its step in the Details of a dead switch', () => {
     const all = after([share, ...deadSwitch]);
-    expect(all.map((one) => drawnCard(one, cardContext).lines?.at(-1))).toEqual(['Then: repair nas.']);
+    expect(all.map((one) => drawnCard(one, cardContext).details?.[0])).toEqual(['Then: repair nas.']);
   });
 });
 
@@ -70,6 +70,6 @@ test('two disks blame no network, and each says what it means and needs', () => 
     'osd.1 on ovh1 is DOWN. No spare for osd.1.',
     'osd.2 on ovh1 is DOWN. No spare for osd.2.',
     'Next: repair osd.1.',
-    'Next: repair osd.2.',
   ]);
+  expect(drawnCard(both!, cardContext).details).toContain('Next: repair osd.2.');
 });
