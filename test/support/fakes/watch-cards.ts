@@ -67,7 +67,8 @@ SqlStore.prototype.saveIncident = function (incident) {
   // Such a card has a layout of its own, whichever kind is the worst on it.
   const members = newestPerMember(incident.news);
   const isOfSystems = members.length > 1 && members.some(isSystemNews);
-  kindsById.set(incident.id, isOfSystems ? 'alert of several systems' : `alert ${incident.kind}`);
+  const isOfGuests = members.some(({ kind }) => kind === 'guest-down');
+  kindsById.set(incident.id, isOfSystems && !isOfGuests ? 'alert of several systems' : `alert ${incident.kind}`);
   return saveIncident.call(this, incident);
 };
 

@@ -6,6 +6,7 @@ import { withLinesFolded } from '../../../src/core/text/folded.ts';
 import { isQuote } from '../../../src/core/text/parts.ts';
 import { withTableDetails } from '../../../src/core/text/table.ts';
 import { cardWithPrefix } from '../../../src/messages/command-prefix.ts';
+import { markCommands } from '../../../src/messages/stored-commands.ts';
 
 /** A red or yellow card has one shape. These rules count what stands on it with Details closed, and never its words. */
 
@@ -22,12 +23,19 @@ export interface CardSurroundings {
 export function brokenRules(written: Card, { commandOf, commandIn, dangers = [] }: CardSurroundings): ShapeRule[] {
   if (written.tone !== 'bad' && written.tone !== 'warning') return [];
   const { lines = [], details = [], code = [], actions = [], table } = withTableDetails(withLinesFolded(written));
-  const ownParts = lines.flatMap(cardTextParts).filter((part) => !isQuote(part));
+  const ownParts = lines
+    .filter((line) => !isEcho(line))
+    .flatMap(cardTextParts)
+    .filter((part) => !isQuote(part));
   const inSight = actions.filter(({ isInDetails }) => !isInDetails);
   const kindsOfButtons = inSight.flatMap(({ ref }) => commandOf(ref) ?? []);
   const greens = cardWithPrefix({ ...written, lines: [] }, '/').actions?.filter(({ style }) => style === 'primary');
   const hasSeveralForShell = (all: readonly string[]) => all.filter((words) => SHELL_LINE.test(words)).length > 1;
-  const prose = ownParts.filter((part) => typeof part === 'string' || !('isCode' in part)).map(wordsOf);
+  // In the words of a stored record, the bot finds the shell lines itself and draws them as code.
+  const drawn = written.isUntyped
+    ? ownParts.flatMap((part) => cardTextParts(markCommands([part], '/', () => undefined)))
+    : ownParts;
+  const prose = drawn.filter((part) => typeof part === 'string' || !('isCode' in part)).map(wordsOf);
   const rows = (table?.rows ?? []).map((row) => row.slice(1).join(' '));
   const isAmong = (all: readonly CardText[], { says }: Danger) =>
     all.some((line) => cardTextAsString(line).includes(cardTextAsString(says)));
@@ -48,6 +56,9 @@ export function brokenRules(written: Card, { commandOf, commandIn, dangers = [] 
 }
 
 const wordsOf = (part: CardTextPart): string => cardTextAsString([part]);
+
+/** The answer to a guess repeats the command that it answers. */
+const isEcho = (line: CardText): boolean => cardTextAsString(line).startsWith('Understood as ');
 
 /** Stored plans and notes have the label of a step only as words. */
 function stepsIn(line: CardText): number {
