@@ -5,6 +5,7 @@ import { render } from '../../adapters/web/render.ts';
 import type { Card } from '../../src/core/chat/card.ts';
 import type { ChangeCommand } from '../../src/core/commands/command.ts';
 import type { RequestRecord, StepRecord } from '../../src/core/plans/request.ts';
+import { takeOutBlocks } from '../../src/core/text/folded.ts';
 import { requestCard } from '../../src/requests/cards/cards.ts';
 
 const moves = Array.from({ length: 500 }, (_, n) => ({
@@ -66,8 +67,9 @@ describe.each<[string, (card: Card) => unknown]>([
     const note = ['No space left', ...moves.map(({ says }) => `${says}: not tried`)].join('\n');
     const left = moves.flatMap(({ byHand }) => byHand);
     const card = cardOf({ state: 'failed', note, left });
-    for (const words of ['No space left', 'node update ovh4', 'clear it by hand:', 'pct unlock 1000', 'shortened'])
+    for (const words of ['No space left', 'node update ovh4', 'clear it by hand', 'shortened'])
       expect(shown(card)).toContain(words);
+    expect(takeOutBlocks(card.details ?? []).code).toEqual(left);
     expect(card.offers).toEqual(offers);
     for (const whole of [note, left.join('\n')]) expect(card.files?.[0]?.text).toContain(whole);
   });

@@ -11,7 +11,7 @@ import { mayBeRepeated } from '../../core/plans/private-options.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import { optionsWithoutSetTime } from '../../core/plans/set-time.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
-import { inDetails } from '../../core/text/folded.ts';
+import { codeBlock, inDetails } from '../../core/text/folded.ts';
 import { listAtMost } from '../../core/text/format.ts';
 import { capitalizeUnlessName, linesOfNote } from '../refusal-cards.ts';
 import { isNextStep } from './one-step.ts';
@@ -70,16 +70,26 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
   const typed = formatCommandLine(command, options);
   const goOn = cardText`${lead}: ${asCode(scene.root + typed)}`;
   if (offersRest && mayBeRepeated(request, typed)) lines.push(isLater ? inDetails(goOn) : goOn);
-  if (commands.length > 0) lines.push('To check or clear it by hand:');
+  if (commands.length === 1) lines.push(BY_HAND);
+  lines.push(...foldedCommandLines(commands));
   return {
     title: `${resultInWords(aftermath, isStopped)}: ${titleInSentence(request.plan)}`,
     tone: aftermath.isClosed ? 'plain' : 'bad',
     lines,
     offers: offersRest ? [{ label: 'Go on with the rest', command, options }] : undefined,
-    code: commands.length > 0 ? commands : undefined,
+    code: commands.length === 1 ? commands : undefined,
     details: begunStepLines(scene.steps, [request.note, ...stillThere].join('\n')),
     footer: requestFooter(request, scene),
   };
+}
+
+const BY_HAND = 'To check or clear it by hand:';
+
+/** Some of several lines only look and others delete, so each is a block of its own. */
+function foldedCommandLines(commands: readonly string[]): readonly CardText[] {
+  if (commands.length < 2) return [];
+  const blocks = commands.map((command) => codeBlock(command));
+  return ['Details has the lines to check or clear it by hand.', inDetails(BY_HAND), ...blocks];
 }
 
 /** Says how a run has ended, as the title of its card does: `FAILED, undone`. */
@@ -169,11 +179,12 @@ export function unknownResultCard(request: RequestRecord, scene: RequestCardCont
     cardText`Next: check ${label} in Proxmox, then close this: ${asCode(`${scene.root}run cancel id:${request.id}`)}`,
   ];
   if (locks.length > 0) lines.push(`Until then, other changes to ${label} wait.`);
+  lines.push(...foldedCommandLines(commands));
   return {
     title: `Result UNKNOWN: ${titleInSentence(request.plan)}`,
     tone: 'bad',
     lines,
-    code: commands.length > 0 ? commands : undefined,
+    code: commands.length === 1 ? commands : undefined,
     details: begunStepLines(scene.steps, [request.note, ...stillThere].join('\n')),
     footer: requestFooter(request, scene),
   };

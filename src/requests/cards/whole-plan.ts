@@ -88,7 +88,8 @@ export function fitFailureToCard<C extends Card>(written: C, id: string, root: s
   const shortened = lines.map((line) => truncate(line, LONGEST_CARD_LINE));
   const first = leadingLinesWithin(shortened, EACH_END_OF_FAILURE);
   const last = leadingLinesWithin(shortened.slice(first.length).reverse(), EACH_END_OF_FAILURE).toReversed();
-  const text = [card.title, ...lines.map((line) => withRoot(line, root)), ...code].map(visibleBlock).join('\n');
+  const blocks = [...code, ...takeOutBlocks(card.details ?? []).code];
+  const text = [card.title, ...lines.map((line) => withRoot(line, root)), ...blocks].map(visibleBlock).join('\n');
   return {
     ...card,
     lines: [...first, cardText`… This card is shortened. Every step: ${asCode(`${root}run show ${id}`)}`, ...last],

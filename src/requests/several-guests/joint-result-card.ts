@@ -13,7 +13,7 @@ import { runsSiteScript } from '../../core/plans/script-stop.ts';
 import { optionsWithoutSetTime } from '../../core/plans/set-time.ts';
 import { sameRequestFor } from '../../core/plans/some-guests.ts';
 import { lostClusterOf } from '../../core/recovery/lost-cluster.ts';
-import { asCode, cardText, cardTextAsString } from '../../core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString, namesCommand } from '../../core/text/card-text.ts';
 import { inDetails, inPieces } from '../../core/text/folded.ts';
 import { countOf } from '../../core/text/format.ts';
 import { outcomeRows } from '../../core/text/outcome-rows.ts';
@@ -67,12 +67,12 @@ export function jointResultCard(
   const problems = problemLines(request, guests, stillThere);
   const summary = done.length > 0 ? scene.command?.resultOfSeveral?.(done.map(runOf)) : undefined;
   const isFolded = done.length > MOST_TICKS && done.every(({ card }) => card.tone === 'good');
-  const results = [warned, done.filter((guest) => !warned.includes(guest))]
-    .flatMap((some) => [
-      ...(isFolded ? listMemberResults('Done', some) : resultTitles(some)),
-      ...(summary ? [] : joinTexts(some, 'lines', guests.length)),
-    ])
-    .concat(summary?.lines ?? []);
+  const resultsOf = (some: readonly DoneGuest[]) => [
+    ...(isFolded ? listMemberResults('Done', some) : resultTitles(some)),
+    ...(summary ? [] : joinTexts(some, 'lines', guests.length)),
+  ];
+  const successes = resultsOf(done.filter((guest) => !warned.includes(guest)));
+  const results = [...resultsOf(warned), ...successes, ...(summary?.lines ?? [])];
   const { lines: next, offers } = waysToGoOn(request, guests, scene.root);
   const notes = plan.notes ?? [];
   // What a failed script has printed matters most.
@@ -99,7 +99,7 @@ export function jointResultCard(
   const card: CardWithOffers = {
     title: `${result}: ${titleInSentence(plan)}`,
     tone,
-    lines: tone === toneIfWell ? [...ofGuests, ...next] : withOneStep(ofGuests, next),
+    lines: tone === toneIfWell ? [...ofGuests, ...next] : withOneStep(ofGuests, next, [...successes, ...stillThere]),
     code: code.length > 0 ? code : undefined,
     offers: [
       ...offers,
@@ -123,12 +123,18 @@ export function jointResultCard(
   return { ...fitted, lines: [...lines, ...next] };
 }
 
-/** `goOn` is what the run as a whole asks for. Its command for the rest comes after any step, and keeps its button. */
-function withOneStep(ofGuests: readonly CardText[], goOn: readonly CardText[]): readonly CardText[] {
+/**
+ * `goOn` is what the run as a whole asks for. Its command for the rest comes after any step, and keeps its button. Beside
+ * either, the `remarks` that name another command go to Details.
+ */
+function withOneStep(ofGuests: readonly CardText[], goOn: readonly CardText[], remarks: readonly CardText[]) {
   const lines = withStepsOfGuestsFolded(ofGuests, goOn.some(isNextStep));
   const hasStep = [...lines, ...goOn].some(isNextStep);
-  const isLater = (line: CardText) => hasStep && !isNextStep(line) && typeof line !== 'string';
-  return [...lines, ...goOn.map((line) => (isLater(line) ? inDetails(line) : line))];
+  const isAside = (line: CardText) => (hasStep || goOn.length > 0) && remarks.includes(line) && namesCommand(line);
+  const isRest = (line: CardText) => hasStep && goOn.includes(line) && typeof line !== 'string';
+  return [...lines, ...goOn].map((line) =>
+    !isNextStep(line) && (isAside(line) || isRest(line)) ? inDetails(line) : line,
+  );
 }
 
 const runOf = ({ request, scene }: MemberResult) => ({ plan: request.plan, run: { ...request, steps: scene.steps } });

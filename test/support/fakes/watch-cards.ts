@@ -41,11 +41,8 @@ function commandIn(words: string): string | undefined {
   return name && withoutType(name);
 }
 
-function check(card: Card, ownKind: string, dangers?: readonly Danger[]): void {
+function check(card: Card, kind: string, dangers?: readonly Danger[]): void {
   for (const rule of brokenRules(card, { commandOf: (ref) => commandsByRef.get(ref), commandIn, dangers })) {
-    // Every command lists what its failed run has left in the same way, with a block for each thing.
-    const isOfLeftovers = rule === 'shell' && card.decision?.stage === 'ended' && (card.code?.length ?? 0) > 1;
-    const kind = isOfLeftovers ? 'leftovers of a run' : ownKind;
     const { title, lines = [], code = [], actions = [] } = withLinesFolded(card);
     const buttons = actions.flatMap(({ label, isInDetails }) => (isInDetails ? [] : `[${label}]`)).join(' ');
     found.set(`${kind} ${rule}`, {

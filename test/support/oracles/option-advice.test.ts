@@ -14,7 +14,7 @@ test.each([
   ['go on with {root}node update pve2,pve3 down:yes', [], /^$/],
   ['choose another node: ovh1', [], /^$/],
 ])('“%s” after ct recover with %j is judged as %s', (next, typed, expected) => {
-  expect(misfitAdvice({ why: 'It cannot', next }, commandNamed('ct recover'), typed).join()).toMatch(expected);
+  expect(misfitAdvice({ next }, commandNamed('ct recover'), typed).join()).toMatch(expected);
 });
 
 test('the advice for each of several obstacles counts', () => {

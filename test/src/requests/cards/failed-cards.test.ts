@@ -180,6 +180,7 @@ describe('failed', () => test.each<Case>([
   ['and its own remains removed', { ...broke, steps: [row('a', 'failed'), row('undo:a:0', 'done')] }, { title: /undone/ }],
   ['and its undo in doubt', { ...broke, steps: [row('a', 'done'), row('undo:a:0', 'in-doubt')] }, { title: /^FAILED:/, tone: 'bad' }],
   ['with something still there', stillLocked, { title: /partly done/, lines: ['It broke', 'Undone: b', /^Still/, 'a: locked', /by hand/], code: ['pct unlock 103'] }],
+  ['with several lines to type', { request: { note: 'it broke', left: ['pct stop 103', 'pct destroy 103'] }, ...planOf(step('a', { byHand: ['pct stop 103', 'pct destroy 103'] })) }, { lines: ['It broke', /^Details has the lines/], code: undefined, details: [/by hand:$/, 'pct stop 103', 'pct destroy 103'] }],
   ['with nothing undone', { request: { note: 'it broke', left: ['x\ny'] }, steps: [row('a', 'failed')] }, { lines: ['It broke', /^Still/, 'x', 'y'] }],
   ['in some independent steps', { ...broke, ...independent, steps: [row('a', 'done')] }, { title: /^FAILED in part/, lines: ['It broke', /were not undone/] }],
   ['before any independent step', { ...broke, ...independent, steps: [row('a', 'pending'), row('b', 'undone')] }, { title: /undone/ }],
