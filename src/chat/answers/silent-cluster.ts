@@ -86,7 +86,8 @@ export async function readOrRemember<T>(
   return fail('unavailable', {
     what: `NO ANSWER, last seen ${age} ago: cluster ${cluster}`,
     why: [cause?.why ?? [], `Monitoring has no saved data for ${shownCommandName(command)}`].flat().join('\n'),
-    next: cardText`see the last known state with ${asCode('{root}node list')} or ${asCode('{root}recovery plan')}`,
+    next: cardText`see the last known state with ${asCode('{root}node list')}`,
+    details: [cardText`The last known state is also in ${asCode('{root}recovery plan')}`],
   });
 }
 
