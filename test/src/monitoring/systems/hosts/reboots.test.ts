@@ -111,3 +111,16 @@ test.each([
   Object.assign(cluster.reboots('node-lost'), { otherClusters, rows });
   expect(cluster.lives(9)).toEqual(one(expected));
 });
+
+// biome-ignore format: this is a table
+test.each([
+  ['was set aside since is not back', { away: [101] }, [], /^a is up after its outage, but not all .*\nIn another cluster.*: 101/],
+  ['was destroyed since is not missed', {}, [], /^All back/],
+  ['root has brought back from being set aside is back', { away: [101] }, [guest(101, { status: 'running' })], /^All back/],
+])('a guest that booted with its node and %s', (_name, otherClusters, rows, expected) => {
+  const cluster = new HostsDriver();
+  cluster.rows = [guest(101, { status: 'running' })];
+  cluster.reboots('node-lost').lives(3);
+  Object.assign(cluster, { otherClusters, rows });
+  expect(cluster.lives(6)).toEqual(one(expected));
+});
