@@ -63,3 +63,15 @@ test.each(TONES)('cluster status has a green tick only if all is good (%s): “%
   });
   expect([card.tone, textOf(card)]).toEqual([tone, expect.stringContaining(words)]);
 });
+
+test.each([
+  ['no guest unknown that it counts as running', ['ovh2', 'ovh3', 'ovh4'], false],
+  ['a guest unknown whose node is unreachable', ['ovh1', 'ovh3', 'ovh4'], true],
+  ['a guest unknown that monitoring doubts in spite of quorum', [], true],
+])('cluster status calls %s', async (_name, off, isUnknown) => {
+  const doubt = { question: 'guest-runs', state: 'unknown', why: 'not checked', guest: { vmid: 103 } } as const;
+  const card = await answerOf('cluster status', {}, withNodesOff(fourNodes(), ...off), {
+    alerts: { ...noAlerts, outcomes: async () => [doubt] },
+  });
+  expect(textOf(card).includes('Guest 103: unknown')).toBe(isUnknown);
+});
