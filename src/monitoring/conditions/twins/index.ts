@@ -7,7 +7,7 @@ import { GUEST_CONFIG_PATH, readGuestConfig } from '../../detection/guest-config
 import { guestList } from '../../detection/guest-names.ts';
 import { guestRows } from '../../detection/resources.ts';
 import { readStartedTasks } from '../../detection/task-rows.ts';
-import type { Assessment, OpenTroubles } from '../../detection/tracking.ts';
+import type { Assessment, OpenTroubles, Trouble } from '../../detection/tracking.ts';
 import { type RunningPair, type ToldPairs, troubleOfPairs } from './news.ts';
 import {
   beginHistory,
@@ -106,16 +106,28 @@ function assess(
   const groups = Map.groupBy(compared?.pairs ?? [], (pair) => `${pair.otherCluster} ${pair.wasFoundRunning}`);
   return {
     troubles: [...groups.values()].map(([first, ...more]) =>
-      troubleOfPairs([first!, ...more], world.cluster, world.limits.zone),
+      withGuestsNamed(troubleOfPairs([first!, ...more], world.cluster, world.limits.zone), open),
     ),
     isUnknown: (key) => compared?.unknown.includes(open[key]?.told?.otherCluster ?? '') ?? false,
-    endOf({ otherCluster, vmids }) {
-      const guests = vmids.map((vmid) => ({ vmid, name: world.guests[vmid]?.name }));
+    endOf({ otherCluster, vmids, named = [] }) {
       const why = whyUnproven(compared, otherCluster, vmids);
+      // An end without proof is about the last guests, and a resolved one about all that no longer run twice.
+      const resolved = why
+        ? []
+        : named.map(({ vmid }) => vmid).filter((vmid) => !whyUnproven(compared, otherCluster, [vmid]));
+      const nameOf = (vmid: number) => world.guests[vmid]?.name ?? named.find((one) => one.vmid === vmid)?.name;
+      const guests = [...new Set([...resolved, ...vmids])].map((vmid) => ({ vmid, name: nameOf(vmid) }));
       const title = cardText`two running copies of ${guestList(guests, 3)}`;
       return { ...endsAs(why === undefined), guests, ...worded(title, why ? [why] : []) };
     },
   };
+}
+
+/** Guests leave the alert one by one as they are set aside, and are then in no list that has their names. */
+function withGuestsNamed(trouble: Trouble<ToldPairs>, open: Readonly<OpenTroubles<ToldPairs>>): Trouble<ToldPairs> {
+  const all = [...(open[trouble.key]?.told?.named ?? []), ...(trouble.guests ?? [])];
+  const named = [...new Map(all.map(({ vmid, name }) => [vmid, { vmid, name }])).values()];
+  return { ...trouble, told: { ...trouble.told, named } };
 }
 
 type Compared = Extract<TwinsAnswer, { step: 'compare' }>;

@@ -33,6 +33,8 @@ export interface ToldPairs {
   readonly otherCluster: string;
   readonly vmids: readonly number[];
   readonly verdicts: string;
+  /** All that the alert has named, also those of which a copy has stopped since. 0.16.0 did not store them. */
+  readonly named?: readonly GuestName[];
 }
 
 type Pairs = readonly [RunningPair, ...RunningPair[]];

@@ -53,6 +53,17 @@ test.each<[string, object, RegExp | undefined]>([
   if (doubt) expect(JSON.stringify(ends)).toMatch(doubt);
 });
 
+// biome-ignore format: this is a table
+test.each<[string, object, string]>([
+  ['all that were set aside one by one', {}, '102 g102, 103 g103, 104 g104'],
+  ['none whose copies are meant to run', { accepted: { spare: [102] } }, '103 g103, 104 g104'],
+  ['only the last if it has no proof', { accepted: { spare: [104] } }, '104 g104'],
+])('the end of the alert names %s', (_, answer, names) => {
+  const { compare } = openDetector();
+  for (const vmids of [[102, 103, 104], [103, 104], [104]]) compare({ pairs: vmids.map((vmid) => pair(vmid)) });
+  expect(compare(answer).map(({ text }) => text.split('\n')[0])).toEqual([`two running copies of ${names}`]);
+});
+
 test('the alert stays while nothing is known of the other cluster', () => {
   const { compare } = openDetector();
   compare({ pairs: [pair(101)] });
