@@ -43,8 +43,8 @@ export async function findGuestsNowhere(
   const elsewhere = others.flatMap((name) => lastSeen(name)?.guests ?? []);
   const records = [...missing, ...(await Promise.all(others.map(heldIn))).flat()];
   // Halfway home, both clusters have set it aside, and only the later one has its newest data.
-  const hasLaterRecord = (record: SetAside) =>
-    records.some((one) => isSameGuest(record, one) && one.until > record.until);
+  const hasLaterRecord = (record: RecentlySetAside) =>
+    records.some((one) => isSameGuest(record, one) && isLater(one, record));
   const nowhere = missing.filter(
     (record) => !hasLaterRecord(record) && !elsewhere.some((one) => isCopyOf(record, one)),
   );
@@ -60,6 +60,10 @@ export async function findGuestsNowhere(
     .filter(({ onward }) => !others.some((name) => name === (onward ?? name) && isUnseen(name)))
     .sort((a, b) => a.vmid - b.vmid);
 }
+
+/** `until` is fixed when a move is planned, and the older copy may be set aside while that plan waits for approval. */
+const isLater = (one: RecentlySetAside, other: RecentlySetAside): boolean =>
+  (one.writtenAt - other.writtenAt || one.until - other.until) > 0;
 
 const isSameGuest = (one: SetAside, other: SetAside): boolean =>
   one.vmid === other.vmid &&

@@ -25,16 +25,18 @@ interface Site {
   readonly south?: readonly Partial<LastSeenGuest>[] | 'never seen';
   /** The record is that of a restore in its own cluster, whose request is in this state. */
   readonly restore?: string;
+  /** The cluster that has written its record after the other. */
+  readonly last?: string;
 }
 
-function find({ records = [aside], north = [], south = [], restore }: Site) {
+function find({ records = [aside], north = [], south = [], restore, last }: Site) {
   const entries = async (shelf: string) =>
     (shelf === AWAY_RECORDS && restore ? [] : records).map((value) => ({
       shelf,
       key: setAsideKey(value),
       value,
       run: 'r',
-      at: 0,
+      at: value.cluster === last ? 500 : 0,
     }));
   const intent = { wasRunning: true, onward: { cluster: 'south' } };
   return findGuestsNowhere('north', {
@@ -61,6 +63,8 @@ test.each<[string, boolean, Site]>([
   ['the other cluster was never listed', false, { south: 'never seen' }],
   ['the other cluster has set it aside since', false, { records: [aside, { ...aside, cluster: 'south', until: 200 }] }],
   ['the other cluster had set it aside before', true, { records: [aside, { ...aside, cluster: 'south', until: 50 }] }],
+  ['both had planned that at once, and the other did it last', false, { records: [aside, { ...aside, cluster: 'south' }], last: 'south' }],
+  ['the older copy was set aside while its move waited', true, { records: [aside, { ...aside, cluster: 'south', until: 200 }], last: 'north' }],
   ['its number was released', false, { records: [{ ...aside, isNumberHeld: false }] }],
   ['a recovery is restoring it', false, { restore: 'running' }],
   ['that recovery has failed', true, { restore: 'failed' }],
