@@ -258,6 +258,7 @@ const approvedWith = (...codes: PlanDangerCode[]) =>
     }),
   });
 const ownBackup = { vmid: 150, backup: aged(150, 400).volid };
+const noted = (...all: string[]) => world({ backups: all.map((notes, day) => aged(150, 400 + day, { notes })) });
 const newJob = (keep: string) => joinJob({ job: 'new', newJob: { schedule: '02:30', storage: 'backups', keep } });
 const onServer = world({ serverPruneJobs: [], backups: [] });
 const days = (from: number, count: number) => Array.from({ length: count }, (_, day) => from + day);
@@ -309,6 +310,9 @@ test.each<Row>([
   ['says nothing of a guest that the plan destroys again', [create(), destroy({ vmid: 150 })], NOTHING, forNewGuests, kept(150, 400)],
   ['lets one backup of a guest that comes back expire as usual', restore(ownBackup), [fact('Expire as usual')], forNewGuests, kept(150, 400)],
   ['warns where two of them go at once', restore(ownBackup), deletes(150, '2 backups of CT 150'), forNewGuests, kept(150, 400, 401)],
+  ['doubts only the backups that lack the name of a guest that comes back', restore(ownBackup), deletes(150, '1 may belong to another guest: “mail”.'), forNewGuests, noted('gone-150', 'mail')],
+  ['doubts all if the backup of that guest cannot be opened', restore(ownBackup), deletes(150, '2 may belong to another guest'), forNewGuests, noted('gone-150', 'mail'), unanswered('backupGuest')],
+  ['doubts all under the number of another guest', restore({ vmid: 151, backup: ownBackup.backup }), deletes(151, '1 may belong to another guest'), forNewGuests, world({ backups: [aged(150, 400), aged(151, 400, { notes: 'gone-150' })] })],
   ['says how many may be of another cluster', create(), deletes(150, 'Of these, 1 may be'), forNewGuests, world({ backups: [aged(150, 400, { owner: 'unknown' }), aged(150, 401)] })],
   ['lets a guest be made without an admin where the storage cannot be read', create(), [risk('may-delete-backups', 150)], forNewGuests, unreadable],
   ['trusts what was read for its approval', create(), NOTHING, forNewGuests, unreadable, approvedWith('sudo')],
