@@ -69,7 +69,8 @@ export function fitCardToSetup<C extends CardWithOffers>(
   const fitted = (card.lines ?? []).flatMap((line): CardText[] => {
     if (typeof line === 'string') return [line];
     const parts = line.map((part) => (isCommandPart(part) ? fitCommand(part) : part));
-    return parts.every((part) => part !== undefined) && parts.some((part) => part !== '') ? [parts] : [];
+    if (!parts.every((part) => part !== undefined)) return stepWithoutCommand(line);
+    return parts.some((part) => part !== '') ? [parts] : [];
   });
   const lines = fitted.map((line) => (typeof line === 'string' ? line : joinText(line, '')));
   // Nothing takes the place of a hint.
@@ -103,6 +104,14 @@ export function fitCardToSetup<C extends CardWithOffers>(
   const onCard = isAboutTrouble(card) ? joined : blocks;
   const code = [...new Set([...ownCode, ...(rootLines.length > 0 ? rootLines : onCard)])];
   return { ...card, lines, offers, hints, code: code.length > 0 ? code : undefined };
+}
+
+/** The step of a button stays the next step where there is no way by hand. Its words stand before its command. */
+function stepWithoutCommand(line: CardText): CardText[] {
+  const parts = cardTextParts(line);
+  const [before, words] = [parts.slice(0, -2), parts.at(-2)];
+  if (!adviceOf(line)?.command || before.some(isCommandPart)) return [];
+  return typeof words === 'string' && words.endsWith(': ') ? [[...before, `${words.slice(0, -2)}.`]] : [];
 }
 
 const isAboutTrouble = ({ tone }: Card): boolean => tone === 'bad' || tone === 'warning';

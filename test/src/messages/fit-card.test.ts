@@ -6,10 +6,11 @@ import { commands } from '../../../handlers/index.ts';
 import { sharedOptions } from '../../../handlers/options/index.ts';
 import { parseCommandText } from '../../../src/commands/parse.ts';
 import { makeRegistry } from '../../../src/commands/registry.ts';
-import { worded } from '../../../src/core/alerts/advice.ts';
+import { nextStep, worded } from '../../../src/core/alerts/advice.ts';
 import type { CardWithOffers } from '../../../src/core/commands/command.ts';
 import { Failed, failure } from '../../../src/core/failure.ts';
 import { makeLog } from '../../../src/core/log.ts';
+import { goBackAdvice } from '../../../src/core/old-disks/offers.ts';
 import { initStepsFor } from '../../../src/core/site/init-steps.ts';
 import { aside, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { takeOutBlocks } from '../../../src/core/text/folded.ts';
@@ -114,6 +115,16 @@ test.each([
   ['{root}backup list', commandText('backup list')],
 ])('a line with a command becomes “%s”', async (shown, written) => {
   expect(cardTextAsString((await fit({ lines: [written] })).lines![0]!)).toBe(shown);
+});
+
+const goBack = goBackAdvice({ vmid: 205, type: 'qemu', node: 'b' });
+
+test.each([
+  ['the next step keeps its words', nextStep(goBack), ['Next: start 205 from its old disks.']],
+  ['another line goes', goBack.says, []],
+])('where a command has no way by hand, %s', async (_name, line, kept) => {
+  const card = await fit({ lines: [line], offers: [goBack.command] }, watching(false));
+  expect(card.lines!.map(cardTextAsString)).toEqual([...kept, expect.stringMatching(/^To allow .*recover in chat/)]);
 });
 
 test('the line for root follows from the fields of a command, whatever its words say', async () => {
