@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
 import type { Plan } from '../../../../src/core/plans/plan.ts';
+import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { commandNamed, planOf, refusalOf } from '../../../support/commands/call-command.ts';
 import { expectPlan, type Row, typed } from '../../../support/commands/command-cases.ts';
 import { card, GIB, job } from '../../../support/commands/fake-cluster-reader.ts';
@@ -95,9 +96,11 @@ describe.each<[string, Parameters<typeof worldWith>[0], Partial<World>, object, 
   });
 
   test('and is protected gets both reasons at once', async () => {
-    const { why } = await refusalWith(worldWith({ ...guest, protection: true }, more), around);
-    expect(why).toContain(words);
-    expect(why).toContain('ct unprotect vmid:110');
+    const { why, next, details = [] } = await refusalWith(worldWith({ ...guest, protection: true }, more), around);
+    const all = [why, next, ...details].map(cardTextAsString).join('\n');
+    expect(why).toContain('protection is on');
+    expect(all).toContain(words);
+    expect(all).toContain('ct unprotect vmid:110');
   });
 
   test.each<[string, object, Partial<World>, string]>([
