@@ -194,7 +194,11 @@ test('a node fails, and a second one after it has returned', LONG, async () => {
   await bringNodeBack(world, 'pve2', outcome);
   await world.oscar.reads('pve2 keeps the old disks', `vm-${VMIDS.privileged}-disk-0`);
   // Its hook script is missing on the other nodes. The guest that HA had given up runs, and is not named.
-  await world.oscar.reads('pve2 is back, 205 build NOT started again', '107 shop was down', '205 build was moved to');
+  await world.oscar.reads(
+    'pve2 is back, 205 build NOT started again',
+    '107 shop was down',
+    '205 build was restored on',
+  );
   await world.oscar.reads('Guest DOWN: 205 build');
   expect(world.oscar.sees().join('\n')).not.toMatch(
     /(?<!back, 205 build )NOT started again|Failover from pve[13]|shop from pve[13]/,

@@ -307,7 +307,7 @@ describe('a schedule', () => {
     });
     await letIn(103);
     await letIn(115, 'stopped:wait');
-    Object.assign(world.config, { readonly: true });
+    await world.restart(() => void Object.assign(world.config, { readonly: true }));
     world.guest(115)!.running = true;
     world.github.change('alice-hub', ed25519('new'));
     for (const automation of ['queued-grants', 'key-drift', 'access-reconcile']) await world.runs(automation);
