@@ -28,6 +28,11 @@ const MAX_ROWS = 40;
 const MAX_ERRORS = 4;
 /** Details has this many later steps. The command of each is checked with a plan. */
 const MAX_LATER_STEPS = 6;
+/** A shorter reason may stand in each row. */
+const LONG_REASON = 60;
+const MAX_NAMED = 6;
+
+type ProblemRow = readonly [name: string, reason: string, ...copyTime: string[]];
 
 export function groupCard(
   { state }: Pick<Incident, 'state'>,
@@ -41,16 +46,17 @@ export function groupCard(
   const openRows = [...new Map(open.flatMap(problemRows).map((row) => [row.join(), row])).values()];
   const endedRows = ended.map((news) => [rowName(news), news.unseen ? 'no longer seen' : 'OK again']);
   const sharedError = open.every(({ kind }) => isFailedBackup(kind)) ? sharedReason(openRows) : undefined;
-  const down = guestsDownTogether(open);
-  const otherRows = openRows.filter((row) => !down.names.includes(row[0]));
-  const shownRows = sharedError
-    ? openRows.map(([name]) => [name, 'failed'])
-    : [...otherRows, ...down.names.map((name) => [name, 'down'])];
+  const repeated = sharedError ? [] : rowsWithLongReason(openRows);
+  const isRepeated = (row: ProblemRow) => repeated.some((alike) => alike.includes(row));
+  const shownRows = openRows.map((row) => {
+    const [name, , ...copy] = row;
+    if (sharedError) return [name, 'failed'];
+    return isRepeated(row) ? [name, 'see above', ...copy] : row;
+  });
   const table = membersTable([...shownRows, ...endedRows]);
   if (state === 'resolved' || open.length === 0) return { title: endedGroupTitle(members), lines: [], table };
 
   const steps = nextSteps(open);
-  const reasons = sharedError ? [sharedError] : commonReasonLines(otherRows.map(([, reason]) => reason));
   const okAgainCount = ended.filter(({ unseen }) => !unseen).length;
   if (open.length > 1 && open.every(({ kind }) => kind === 'replication-failed')) {
     const errors = replicationErrors(open);
@@ -68,22 +74,30 @@ export function groupCard(
       code: steps.code,
     };
   }
-  const lines = [...(down.names.length > 0 && otherRows.length < 2 ? [] : reasons), ...down.lines, ...steps.lines];
+  if (sharedError)
+    return { title: openTitle(open, okAgainCount), lines: [sharedError, ...steps.lines], table, code: steps.code };
+  const others = openRows.filter((row) => !isRepeated(row)).map(([, reason]) => reason);
+  const lines = [
+    ...repeated.map(describeLongReason),
+    ...commonReasonLines(others, openRows.length),
+    ...steps.lines,
+    ...repeated
+      .flat()
+      .slice(0, MAX_ROWS)
+      .map(([name, reason]) => inDetails(cardText`${name}: ${quoted(reason)}`)),
+  ];
   return { title: openTitle(open, okAgainCount), lines, table, code: steps.code };
 }
 
-/** Such guests differ only in their times. Each reason stands once, with the earliest, and Details has every guest's. */
-function guestsDownTogether(open: readonly News[]): { names: string[]; lines: CardText[] } {
-  const down = open.filter(({ kind, facts }) => kind === 'guest-down' && facts?.reason !== undefined);
-  if (down.length < 2) return { names: [], lines: [] };
-  const earliestFirst = down.toSorted((a, b) => (a.startedAt ?? 0) - (b.startedAt ?? 0));
-  const lines = [...Map.groupBy(earliestFirst, (news) => causeOfError(shortReason(news))).values()].flatMap((alike) => {
-    const lineOf = (some: readonly News[]) =>
-      cardText`${namesOfGuests(some.flatMap(guestsWithProblem))}: ${some.map(shortReason)[0] ?? ''}`;
-    const byTime = [...Map.groupBy(alike, shortReason).values()];
-    return [lineOf(alike), ...(byTime.length > 1 ? byTime.map(lineOf).map(inDetails) : [])];
-  });
-  return { names: down.map(rowName), lines };
+/** These rows would say the same at length, apart from their figures. So the reason stands once, above the table. */
+function rowsWithLongReason(rows: readonly ProblemRow[]): readonly (readonly ProblemRow[])[] {
+  const long = rows.filter(([, reason]) => reason.length >= LONG_REASON);
+  return [...Map.groupBy(long, ([, reason]) => causeOfError(reason)).values()].filter((alike) => alike.length > 1);
+}
+
+function describeLongReason(alike: readonly ProblemRow[]): CardText {
+  const names = alike.map(([name]) => name);
+  return cardText`${listFirstNames(names, MAX_NAMED)}: ${quoted(alike[0]?.[1] ?? '')}`;
 }
 
 /** Each error is quoted once, with the guests that have it. Details has every job, with the time of its copy. */
@@ -115,9 +129,9 @@ function sharedReason(rows: readonly (readonly string[])[]): string | undefined 
   return new Set(reasons.map(causeOfError)).size === 1 ? reasons[0] : undefined;
 }
 
-function commonReasonLines(reasons: readonly string[]): string[] {
+function commonReasonLines(reasons: readonly string[], rowCount: number): string[] {
   const alike = Map.groupBy(reasons, (reason) => reason);
-  if (alike.size === 1) return [...alike.keys()];
+  if (alike.size === 1 && reasons.length === rowCount) return [...alike.keys()];
   // A reason that only one member has stands in the table alone.
   const shared = [...alike].filter(([, same]) => same.length > 1).sort(([, a], [, b]) => b.length - a.length);
   return shared.slice(0, 3).map(([reason, same]) => `${same.length} × ${reason}`);
@@ -207,7 +221,7 @@ function rowName(news: News): string {
 }
 
 /** Each guest whose backup failed has its own row, with its own reason. */
-function problemRows(news: News): readonly (readonly [name: string, reason: string, ...copyTime: string[]])[] {
+function problemRows(news: News): readonly ProblemRow[] {
   if (news.facts?.copyTime) return [[rowName(news), shortReason(news), news.facts.copyTime]];
   const guests = guestsWithProblem(news);
   if (!isFailedBackup(news.kind) || guests.length === 0) return [[rowName(news), shortReason(news)]];

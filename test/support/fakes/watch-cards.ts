@@ -43,12 +43,13 @@ function commandIn(words: string): string | undefined {
 
 function check(card: Card, kind: string, dangers?: readonly Danger[]): void {
   for (const rule of brokenRules(card, { commandOf: (ref) => commandsByRef.get(ref), commandIn, dangers })) {
-    const { title, lines = [], code = [], actions = [] } = withLinesFolded(card);
+    const { title, lines = [], code = [], actions = [], table } = withLinesFolded(card);
+    const rows = (table?.rows ?? []).map((row) => row.join(' | '));
     const buttons = actions.flatMap(({ label, isInDetails }) => (isInDetails ? [] : `[${label}]`)).join(' ');
     found.set(`${kind} ${rule}`, {
       kind,
       rule,
-      text: [title, ...lines.map(cardTextAsString), ...code, buttons].join('\n'),
+      text: [title, ...lines.map(cardTextAsString), ...rows, ...code, buttons].join('\n'),
     });
   }
 }

@@ -144,17 +144,11 @@ test('a replication that fails for many guests quotes each error once, and names
   expect(runs.map(({ isInDetails }) => isInDetails)).toEqual([true, true, true]);
 });
 
-test('guests that are down for one reason have it once, with the earliest time', () => {
-  const since = (vmid: number, minute: number): News => ({
-    ...down(vmid, 'pve'),
-    startedAt: minute,
-    facts: { reason: `down since 10:${minute}: its start failed` },
-  });
-  const { lines, details, table } = drawnCard(group(since(404, 28), since(502, 27)), cardContext);
-  expect(lines).toEqual(['502, 404: down since 10:27: its start failed']);
-  expect(table?.rows).toEqual([
-    ['404', 'down'],
-    ['502', 'down'],
-  ]);
-  expect(details).toContain('404: down since 10:28: its start failed');
+test('a long reason that several members have stands once, and Details has the figures of each', () => {
+  const reason = (minute: number) => `down since Wed 13 Jan 10:${minute} CET or later: stopped, but should run`;
+  const since = (vmid: number, minute: number): News => ({ ...down(vmid, 'pve'), facts: { reason: reason(minute) } });
+  const { lines, details, table } = drawnCard(group(since(404, 27), since(502, 28), down(117, 'pve')), cardContext);
+  expect(lines).toEqual([`404, 502: ${reason(27)}`]);
+  expect(table?.rows.map(([, state]) => state)).toEqual(['see above', 'see above', 'Guest DOWN: 117']);
+  expect(details).toContain(`502: ${reason(28)}`);
 });
