@@ -7,7 +7,7 @@ import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { withLinesFolded } from '../../../src/core/text/folded.ts';
 import { isSystemNews } from '../../../src/incidents/grouping/system-groups.ts';
 import { Outbox } from '../../../src/messages/outbox.ts';
-import { brokenRules, type ShapeRule } from '../oracles/card-shape.ts';
+import { brokenRules, type CardSurroundings, type ShapeRule } from '../oracles/card-shape.ts';
 
 /** Sees each card that a bot of this process posts or answers with, while its parts still say what they stand for. */
 
@@ -41,8 +41,8 @@ function commandIn(words: string): string | undefined {
   return name && withoutType(name);
 }
 
-function check(card: Card, kind: string, dangers?: readonly Danger[]): void {
-  for (const rule of brokenRules(card, { commandOf: (ref) => commandsByRef.get(ref), commandIn, dangers })) {
+function check(card: Card, kind: string, known: Pick<CardSurroundings, 'dangers' | 'isAnswer'>): void {
+  for (const rule of brokenRules(card, { commandOf: (ref) => commandsByRef.get(ref), commandIn, ...known })) {
     const { title, lines = [], code = [], actions = [], table } = withLinesFolded(card);
     const rows = (table?.rows ?? []).map((row) => row.join(' | '));
     const buttons = actions.flatMap(({ label, isInDetails }) => (isInDetails ? [] : `[${label}]`)).join(' ');
@@ -85,7 +85,7 @@ Outbox.prototype.show = function (key, place, card, reply) {
   const isOfEarlierRelease = ['card', 'incident'].includes(family) && !kindsById.has(id);
   const isPlan = card.decision?.stage === 'waiting';
   const kind = family === 'notice' ? `notice ${topic}` : (kindsById.get(id) ?? family);
-  if (!isOfEarlierRelease) check(card, kind, isPlan ? dangersById.get(id) : undefined);
+  if (!isOfEarlierRelease) check(card, kind, isPlan ? { dangers: dangersById.get(id) } : {});
   return show.call(this, key, place, card, reply);
 };
 
@@ -96,7 +96,7 @@ ChatReceiver.prototype.command = function (ask) {
   const kind = `command ${commandIn('text' in ask.input ? ask.input.text : ask.input.command) ?? 'that is unknown'}`;
   const reply: typeof ask.reply = (card, key) => {
     // A card with a key comes from the outbox.
-    if (key === undefined) check(card, kind);
+    if (key === undefined) check(card, kind, { isAnswer: true });
     return ask.reply(card, key);
   };
   return command.call(this, { ...ask, reply });

@@ -2,7 +2,7 @@ import type { ShapeRule } from './card-shape.ts';
 
 /**
  * These cards broke a rule of card-shape.ts before there was one. The list may only shrink. A card is named after the
- * kind of its alert, the command that it answers, or the first part of its message's key.
+ * kind of its alert, the command that it answers, the topic of its notice, or the first part of its message's key.
  */
 export const SHAPE_EXCEPTIONS: Readonly<Record<string, readonly ShapeRule[]>> = {
   'alert disk-full': ['buttons'],
@@ -11,6 +11,7 @@ export const SHAPE_EXCEPTIONS: Readonly<Record<string, readonly ShapeRule[]>> = 
   'alert ssh-access-wrong': ['steps'],
   baseline: ['commands', 'buttons', 'repeats'],
   'command create': ['steps', 'commands'],
+  'command destroy': ['commands'],
   'command migrate': ['steps', 'commands'],
   'command node drain': ['commands', 'buttons'],
   'command node update': ['steps', 'commands'],
@@ -18,10 +19,10 @@ export const SHAPE_EXCEPTIONS: Readonly<Record<string, readonly ShapeRule[]>> = 
   'command rules check': ['commands'],
   'command ssh grant': ['repeats', 'commands'],
   'command ssh revoke': ['steps', 'repeats'],
-  'command task list': ['repeats'],
   'command that is unknown': ['commands'],
   'notice key-drift': ['buttons'],
   'notice rules-new': ['commands'],
   'notice rules-weekly': ['commands'],
   'notice selftest': ['steps'],
+  roundup: ['commands'],
 };

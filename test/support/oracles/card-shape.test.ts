@@ -37,3 +37,15 @@ test.each<[string, Partial<Card>, ShapeRule[]]>([
 ])('a card with %s', (_, card, rules) => {
   expect(brokenRules({ title: 'Trouble', tone: 'bad', ...card }, surroundings)).toEqual(rules);
 });
+
+test.each([
+  ['an alert', false, ['repeats']],
+  ['a list that somebody asked for', true, []],
+])('long rows that are alike, in the table of %s', (_, isAnswer, rules) => {
+  const rows = [101, 102].map((vmid) => [
+    String(vmid),
+    `no replica: ${'its storage cannot be replicated, '.repeat(2)}`,
+  ]);
+  const card: Card = { title: 'Trouble', tone: 'bad', table: { columns: ['Guest', 'Copy'], rows } };
+  expect(brokenRules(card, { ...surroundings, isAnswer })).toEqual(rules);
+});

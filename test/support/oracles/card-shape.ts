@@ -18,9 +18,12 @@ export interface CardSurroundings {
   /** The command with which these words begin, without `ct` or `vm`. */
   readonly commandIn: (words: string) => string | undefined;
   readonly dangers?: readonly Danger[];
+  /** Whoever asks for a list gets a row for each thing, however alike they are. */
+  readonly isAnswer?: boolean;
 }
 
-export function brokenRules(written: Card, { commandOf, commandIn, dangers = [] }: CardSurroundings): ShapeRule[] {
+export function brokenRules(written: Card, surroundings: CardSurroundings): ShapeRule[] {
+  const { commandOf, commandIn, dangers = [], isAnswer } = surroundings;
   if (written.tone !== 'bad' && written.tone !== 'warning') return [];
   const { lines = [], details = [], code = [], actions = [], table } = withTableDetails(withLinesFolded(written));
   const ownParts = lines
@@ -36,7 +39,7 @@ export function brokenRules(written: Card, { commandOf, commandIn, dangers = [] 
     ? ownParts.flatMap((part) => cardTextParts(markCommands([part], '/', () => undefined)))
     : ownParts;
   const prose = drawn.filter((part) => typeof part === 'string' || !('isCode' in part)).map(wordsOf);
-  const rows = (table?.rows ?? []).map((row) => row.slice(1).join(' '));
+  const rows = (isAnswer ? [] : (table?.rows ?? [])).map((row) => row.slice(1).join(' '));
   const isAmong = (all: readonly CardText[], { says }: Danger) =>
     all.some((line) => cardTextAsString(line).includes(cardTextAsString(says)));
 
