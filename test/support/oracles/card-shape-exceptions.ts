@@ -20,6 +20,7 @@ export const SHAPE_EXCEPTIONS: Readonly<Record<string, readonly ShapeRule[]>> = 
   'command ssh grant': ['repeats', 'commands'],
   'command ssh revoke': ['steps', 'repeats'],
   'command that is unknown': ['commands'],
+  'notice access-reconcile': ['repeats'],
   'notice key-drift': ['buttons'],
   'notice rules-new': ['commands'],
   'notice rules-weekly': ['commands'],
