@@ -95,8 +95,10 @@ ChatReceiver.prototype.command = function (ask) {
   if (commandNames.size === 0) for (const { name } of this.menu) commandNames.add(name);
   const kind = `command ${commandIn('text' in ask.input ? ask.input.text : ask.input.command) ?? 'that is unknown'}`;
   const reply: typeof ask.reply = (card, key) => {
+    // Every command that this set-up cannot do gets the same card.
+    const ownKind = card.title.includes(' NOT POSSIBLE here') ? 'refusal by the set-up' : kind;
     // A card with a key comes from the outbox.
-    if (key === undefined) check(card, kind, { isAnswer: true });
+    if (key === undefined) check(card, ownKind, { isAnswer: true });
     return ask.reply(card, key);
   };
   return command.call(this, { ...ask, reply });

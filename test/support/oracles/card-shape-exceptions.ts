@@ -8,6 +8,7 @@ export const SHAPE_EXCEPTIONS: Readonly<Record<string, readonly ShapeRule[]>> = 
   'alert disk-full': ['buttons'],
   'alert guest-service-failed': ['buttons'],
   'alert not-monitored': ['repeats'],
+  'alert of several systems': ['repeats'],
   'alert ssh-access-wrong': ['steps'],
   baseline: ['commands', 'buttons', 'repeats'],
   'command create': ['steps', 'commands'],
@@ -25,5 +26,6 @@ export const SHAPE_EXCEPTIONS: Readonly<Record<string, readonly ShapeRule[]>> = 
   'notice rules-new': ['commands'],
   'notice rules-weekly': ['commands'],
   'notice selftest': ['steps'],
+  'refusal by the set-up': ['steps'],
   roundup: ['commands'],
 };
