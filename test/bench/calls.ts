@@ -43,8 +43,13 @@ export async function calmCallsADay(world: FleetWorld, minutes: number) {
   return { api: api / nodeDays, ssh: ssh / nodeDays };
 }
 
-/** Returns the plan that a line gets, and the calls over the API and SSH until then. The request is withdrawn. */
+/**
+ * Returns the plan that a line gets, and the calls over the API and SSH until then. The request is withdrawn. Only its
+ * agent knows a VM's address, so those questions have to grow with the VMs, and are returned apart.
+ */
 export async function planWithCalls(world: FleetWorld, line: string) {
+  const { requests } = world.fleet.cluster(CLUSTER);
+  const earlier = requests.length;
   const waiting = async () => (await world.store.requests({ states: ['waiting'], limit: 1 }))[0];
   const { api, ssh } = await callsDuring(world, async () => {
     await world.alice.says(line);
@@ -52,7 +57,9 @@ export async function planWithCalls(world: FleetWorld, line: string) {
   });
   const { id, plan } = (await waiting())!;
   await world.bot.requests.cancel(id, 'alice');
-  return { plan, calls: api + ssh };
+  const paths = requests.slice(earlier).map(({ path }) => path);
+  const forAgents = line.startsWith('ct create') ? paths.filter((path) => /\/qemu\/\d+\//.test(path)) : [];
+  return { plan, calls: api + ssh - forAgents.length, forAgents };
 }
 
 export async function commandCalls(scale: number): Promise<number[]> {

@@ -58,7 +58,9 @@ test.for(await releasesToUpgrade())(
       await oscar.says('ssh grant oscar 101');
       await oscar.says('file restore 101 /etc/motd from:before overwrite:yes');
       try {
-        await expect.poll(() => oscar.sees().length).toBeGreaterThanOrEqual(2);
+        // On a busy machine, each answer is preceded by a note that the bot is waiting.
+        const answers = () => oscar.sees().filter((text) => !text.startsWith('⏳'));
+        await expect.poll(() => answers().length).toBeGreaterThanOrEqual(2);
         const states = (await store.requests({})).map(({ state }) => state);
         expect(states, oscar.sees().join('\n\n')).toEqual(['waiting', 'waiting']);
         for (const { id } of await store.requests({})) await nina.reads(id);
