@@ -9,6 +9,7 @@ const NOT_RECORDED: Partial<Record<keyof typeof PLAN_DANGER_CODES, string>> = {
   'damaged-pool': 'It needs an open alert of monitoring.',
   'doubtful-safety-backup': 'It needs a backup test that has failed, and a later one that has passed.',
   'named-backup-gone': 'It needs a plan that is made again after its approval.',
+  'sender-returns': 'It is not released yet.',
 };
 
 test('every grave danger is in a recording, so that the comparison notices when a plan loses it', () => {

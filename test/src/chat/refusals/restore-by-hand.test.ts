@@ -24,10 +24,10 @@ function adviceFor(vmids: string) {
 
 // biome-ignore format: this is a table
 test.each<[string, string, string, RegExp]>([
-  ['a whole backup is restored and started', '501', 'lxc/501;', /501 overwrite:yes start:yes$/],
-  ['a guest that would lack a disk is not started, also not at boot', '502', 'lxc/502;', /502 overwrite:yes\n.*lacks mp0.*502 onboot:no/],
-  ['nor is one whose backup cannot be opened', '503', 'lxc/503;', /503 overwrite:yes\n.*unknown.*503 onboot:no/],
-  ['a list leaves such a guest out, and keeps its config', '501,502', 'in ovh2/lxc/501;', /501 overwrite:yes start:yes\nLeft out: 502/],
+  ['a whole backup is restored and started', '501', 'lxc/501;', /501 overwrite:yes start:yes\n.*deletes nothing\.$/],
+  ['a guest that would lack a disk is not started, also not at boot', '502', 'lxc/502;', /502 overwrite:yes\n.*\n.*lacks mp0.*502 onboot:no/],
+  ['nor is one whose backup cannot be opened', '503', 'lxc/503;', /503 overwrite:yes\n.*\n.*unknown.*503 onboot:no/],
+  ['a list leaves such a guest out, and keeps its config', '501,502', 'in ovh2/lxc/501;', /501 overwrite:yes start:yes\n.*\nLeft out: 502/],
 ])('without SSH, %s', async (_, vmids, setsAside, says) => {
   const advice = await adviceFor(vmids);
   expect(advice?.code).toContain(setsAside);

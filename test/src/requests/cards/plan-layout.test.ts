@@ -36,7 +36,9 @@ test.each(plans)('%s has each danger whole above its buttons, the worst first an
   const warnings = facts
     .filter(({ stands }) => stands === 'among-dangers')
     .map(({ code = 'caution', label, value }) => ({ code, says: `${label}: ${filled(value)}` }));
-  const ofRank = (rank: string) => [...dangers, ...plan.risks, ...warnings].filter((danger) => rankOf(danger) === rank);
+  // The sentence of another danger says what a covered one would.
+  const risks = plan.risks.filter(({ isCovered }) => !isCovered);
+  const ofRank = (rank: string) => [...dangers, ...risks, ...warnings].filter((danger) => rankOf(danger) === rank);
   const expected = ['grave', 'serious', 'caution'].flatMap(ofRank).map(({ says }) => filled(says));
   const opening = [...(summary ? [filled(summary)] : []), ...[...new Set(expected)].map((says) => `⚠️ ${says}`)];
   const card = waitingCard(plan);

@@ -41,7 +41,6 @@ test('the daily report has each warning of a backup in its own words', () => {
   const notes = addToDailyNotes(emptyDailyNotes(0), ran(nightlyJob().watch, NOW, 'WARNINGS: 2', log));
   const cardContext = { cluster: 'off', zone: 'UTC', now: NOW * 1000, incidents: [], silences: [], nameOf: String };
   expect(dailyReportCard({ ...cardContext, notes }).lines).toEqual([
-    'Backups: 2 guests OK',
     'Backup warning (101 proxy): old EFI disk',
     'Backup warning (102 proxy): no notes',
   ]);

@@ -15,7 +15,8 @@ test.each<[string, object, AlertState]>([
 ])('what is left to do after the outage %s', (_, aftermath, alertState) => {
   const news = reportedBy((context) => endFailoverCleanup(context, 'ovh2', aftermath as never));
   expect([alertStateAfter(news), news[0]?.offers, aftermath]).toEqual([alertState, undefined, {}]);
-  for (const { text } of news) expect(text).toMatch(alertState === 'resolved' ? /nothing is left/ : /failed again/);
+  for (const { text } of news)
+    expect(text).toMatch(alertState === 'resolved' ? /replication is in order/ : /failed again/);
 });
 
 test.each([
