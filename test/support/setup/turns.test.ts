@@ -25,3 +25,7 @@ test('the list names only slow and system files that exist, each once and with i
   expect(files.filter(({ path, seconds }) => !(seconds > 0 && isSlow(path) && existsSync(path)))).toEqual([]);
   expect(new Set(files.map(({ path }) => path)).size).toBe(files.length);
 });
+
+test('the stories that judge losses of data never take turns', () => {
+  expect(readDearFiles().filter(({ path }) => path.startsWith('test/fuzz/outages/data/'))).toEqual([]);
+});

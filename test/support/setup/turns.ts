@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 
 /** A landing runs one in so many of the dear files. */
-export const TURNS = 6;
+export const TURNS = 8;
 
 export interface DearFile {
   readonly path: string;
