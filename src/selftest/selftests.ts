@@ -4,7 +4,6 @@ import type { ButtonClick } from '../core/chat/chat.ts';
 import { Failed, fail } from '../core/failure.ts';
 import type { Person } from '../core/people/person.ts';
 import { LostLead, type StoredOffer } from '../core/store/store.ts';
-import { untyped } from '../core/text/card-text.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
 import { noticePlaces } from '../messages/places.ts';
 import { findSelftestLeftovers, unknownLeftover } from './leftovers.ts';
@@ -22,7 +21,7 @@ import {
   selftestVerdictOf,
 } from './progress.ts';
 import { surveySite } from './survey.ts';
-import { describeSelftestObstacle, SELFTEST_START_COMMAND, selftestLeftoverLines, selftestNotice } from './texts.ts';
+import { describeSelftestObstacle, SELFTEST_START_COMMAND, selftestLeftoverCardText, selftestNotice } from './texts.ts';
 
 export interface SelftestsParts extends SelftestParts, Pick<BasicParts, 'onBroken'> {
   /** Reads the wish that a terminal has written last. */
@@ -243,7 +242,8 @@ export class Selftests {
       const card = {
         title: `Selftest left something on cluster ${site.cluster}`,
         tone: 'warning',
-        lines: selftestLeftoverLines(progress).map(untyped),
+        ...selftestLeftoverCardText(progress),
+        isUntyped: true,
       } as const;
       if (left.length > 0) await notices.post(site.cluster, { key: `selftest/${id}/left`, whole: true, card });
     }

@@ -1,3 +1,4 @@
+import type { Card } from '../core/chat/card.ts';
 import type { Notice } from '../core/commands/schedule.ts';
 import { countOf } from '../core/text/format.ts';
 import {
@@ -5,6 +6,7 @@ import {
   OBSTACLE_CAUSES,
   SELFTEST_STEP_LABELS,
   SELFTEST_STEP_NAMES,
+  type SelftestLeftover,
   type SelftestObstacle,
   type SelftestProgress,
   type SelftestSite,
@@ -101,9 +103,21 @@ export function selftestResultLines({ removals, results, site }: SelftestProgres
   return lines;
 }
 
+const stillThereLine = ({ says }: SelftestLeftover): string => `STILL THERE: ${says}`;
+
 export function selftestLeftoverLines({ left, runs }: SelftestProgress): readonly string[] {
   if (left.length === 0) return [runs.create ? 'Nothing of it is left.' : 'Nothing was changed.'];
-  return left.flatMap(({ lines, says }) => [`STILL THERE: ${says}`, ...lines.map((line) => `Next: ${line}`)]);
+  return left.flatMap((one) => [stillThereLine(one), ...one.lines.map((line) => `Next: ${line}`)]);
+}
+
+/** A card has one next step, so several lines go to its Details. A terminal has room for them all. */
+export function selftestLeftoverCardText(progress: SelftestProgress): Required<Pick<Card, 'lines' | 'details'>> {
+  const { left } = progress;
+  if (left.flatMap(({ lines }) => lines).length <= 1) return { lines: selftestLeftoverLines(progress), details: [] };
+  return {
+    lines: [...left.map(stillThereLine), 'Next: press Details, which has the lines that remove what is left.'],
+    details: left.flatMap(({ lines, says }) => [`${says}:`, ...lines]),
+  };
 }
 
 export const SELFTEST_VERDICT_LABELS = {
@@ -175,5 +189,6 @@ export function selftestNotice(progress: SelftestProgress, nameOf: (person: stri
   const verdict = selftestVerdictOf(progress);
   const tone = VERDICT_TONES[verdict];
   const title = `Selftest ${SELFTEST_VERDICT_LABELS[verdict]} on cluster ${site.cluster}: ${describePassedSteps(progress)}`;
-  return { ...about, card: { title, tone, lines: selftestLeftoverLines(progress), details, footer } };
+  const left = selftestLeftoverCardText(progress);
+  return { ...about, card: { title, tone, lines: left.lines, details: [...left.details, ...details], footer } };
 }

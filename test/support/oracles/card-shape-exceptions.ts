@@ -28,7 +28,6 @@ export const SHAPE_EXCEPTIONS: Readonly<Record<string, readonly ShapeRule[]>> = 
   'notice key-drift': ['buttons'],
   'notice rules-new': ['commands'],
   'notice rules-weekly': ['commands'],
-  'notice selftest': ['steps'],
   'refusal by the set-up': ['steps'],
   roundup: ['commands'],
 };

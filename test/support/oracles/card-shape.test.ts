@@ -31,6 +31,7 @@ test.each<[string, Partial<Card>, ShapeRule[]]>([
   ['a shell line in prose', { lines: ['As root: true && pct start 101'] }, ['shell']],
   ['one in a stored note, which is drawn as code', { isUntyped: true, lines: ['As root: pct stop 1 && pct start 1'] }, []],
   ['one in an error', { lines: [[quoted('true && pct start 101 failed')]] }, []],
+  ['two errors of ZFS in a stored note', { lines: ['It failed: zfs error: busy', 'It ended: zfs error: busy'] }, []],
   ['a sentence for each guest', { lines: [oldDisks(101, 5), oldDisks(102, 17)] }, ['repeats']],
   ['a danger only in Details', { details: ['All is lost.'] }, ['folded-danger']],
   ['a danger in both places', { lines: ['⚠️ All is lost.'], details: ['All is lost.'] }, []],

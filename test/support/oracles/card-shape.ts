@@ -78,8 +78,8 @@ function commandsIn(part: CardTextPart, commandIn: CardSurroundings['commandIn']
 }
 
 const PROGRAM = `(?:${'pct qm qmrestore pvecm pvenode pvesh pvesm pvesr pveum ha-manager zfs zpool ceph lvs lvremove proxmox-backup-manager systemctl journalctl smartctl grep'.replaceAll(' ', '|')})`;
-/** A block counts once, however many lines it has. */
-const SHELL_LINE = new RegExp(`(?:^|: |&& |\\|\\| |; )${PROGRAM} [a-z$/-]`, 'm');
+/** A block counts once, however many lines it has. A program also names itself in its errors, as in "zfs error:". */
+const SHELL_LINE = new RegExp(`(?:^|: |&& |\\|\\| |; )${PROGRAM} (?!error:)[a-z$/-]`, 'm');
 /** A step that root takes on several nodes needs a block for each, since one paste would run on the wrong node. */
 const nodeOfBlock = (block: string) => /^# .*as root on (.*):$/m.exec(block)?.[1];
 const CHAIN = new RegExp(`(?:&&|\\|\\|) ${PROGRAM} `);
