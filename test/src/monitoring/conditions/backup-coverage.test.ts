@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { HOUR } from '../../../../src/core/basics/time-units.ts';
 import { lastBackupTime } from '../../../../src/monitoring/detectors/backups/last-backups.ts';
 import { nightlyJobOf, PolledCluster } from '../alert-state.ts';
+import { PlainDetectorDriver } from '../detector-driver.ts';
 import { NOW } from '../sample-resources.ts';
 
 const DESTROYED_AT = NOW + HOUR;
@@ -39,5 +40,22 @@ test.each([
   cluster.sees('/nodes/ovh1/storage/nas/content?content=backup', [
     { volid: `nas:backup/201/${NOW}`, vmid: 201, ctime: NOW, notes },
   ]);
+  expect(lastBackupTime(cluster.watch.memory, 201)).toBe(expected);
+});
+
+test.each([
+  ['keeps its backup, although its record has ended before it is listed again', [201], NOW],
+  ['inherits none if it was not set aside', undefined, undefined],
+])('a guest that was gone and is back %s', (_name, away, expected) => {
+  const cluster = new PolledCluster(new PlainDetectorDriver())
+    .lists([{}])
+    .sees('/cluster/backup', [nightlyJobOf('201')]);
+  cluster.sees('/nodes/ovh1/storage/nas/content?content=backup', [
+    { volid: 'nas:backup/201/1', vmid: 201, ctime: NOW },
+  ]);
+  cluster.watch.memory.world.away = away;
+  cluster.lists([], 3);
+  cluster.watch.memory.world.away = undefined;
+  cluster.lists([{}]);
   expect(lastBackupTime(cluster.watch.memory, 201)).toBe(expected);
 });
