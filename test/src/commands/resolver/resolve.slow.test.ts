@@ -80,6 +80,7 @@ test('with several clusters, a guess keeps the cluster that the line names, and 
   };
   expect(guess('check quorum in paris')).toEqual(['quorum cluster:paris']);
   expect(guess('bounce wiki on cluster off')).toEqual(['reboot vmid:wiki cluster:off']);
+  expect(guess('status off')).toEqual(['cluster status cluster:off']);
   expect(guess('turn off wiki')).toEqual(['shutdown vmid:wiki']);
 });
 
