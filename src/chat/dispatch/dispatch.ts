@@ -59,7 +59,7 @@ export class CommandDispatcher {
       if ('switchMode' in command) return await runSwitchCommand(command, asked, tools);
       return await runReadCommand(command, asked, tools);
     } catch (thrown) {
-      const error = await explainGuestNowhere(thrown, asked, this.#contexts);
+      const error = await explainGuestNowhere(thrown, asked, this.#contexts, this.#parts);
       if (!(error instanceof Failed)) throw error;
       throw await this.#recordFailure(error, asked);
     }

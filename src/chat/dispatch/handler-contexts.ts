@@ -3,6 +3,7 @@ import { firstVisibleRows } from '../../access/first-visible.ts';
 import { listKnownPeople, personFinder, recordsWithCurrentIds } from '../../access/github-links.ts';
 import { personResolver } from '../../access/named-people.ts';
 import {
+  changedGuestResource,
   guestResource,
   type PolicyScene,
   policyQuestion,
@@ -32,6 +33,7 @@ import type { Person } from '../../core/people/person.ts';
 import type { PolicyResource } from '../../core/people/policy.ts';
 import { findSpares } from '../../core/recovery/lost-cluster.ts';
 import { readScheduleMemory } from '../../core/store/schedule-memory.ts';
+import type { GuestNowhere } from '../../core/store/set-aside.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { WAS_NOT_RUN } from '../../core/text/common-words.ts';
 import { inSlices } from '../../core/waiting/slices.ts';
@@ -127,7 +129,14 @@ export class HandlerContexts {
       async guestsNowhere(cluster, listed) {
         const guests = await incidents.guestsNowhere(cluster, listed);
         if (guests.length === 0) return guests;
-        return visibleNowhere(guests, await viewer.sight(cluster), (name) => clusterNames().includes(name));
+        const maySee = async ({ asPlanned }: GuestNowhere) =>
+          asPlanned ? viewer.sees(changedGuestResource(asPlanned)) : !(await viewer.sight(cluster)).isLimited;
+        const seen = await Promise.all(guests.map(maySee));
+        return visibleNowhere(
+          guests,
+          (guest) => seen[guests.indexOf(guest)] === true,
+          (name) => clusterNames().includes(name),
+        );
       },
       get: async (id) => (await redact(await incidents.get(id))) ?? incidents.failNotFound(id),
       card: (incident) => incidents.card(incident),

@@ -80,7 +80,8 @@ function isCopyOf({ vmid, type, name, mac }: SetAside, guest: LastSeenGuest): bo
 /** A restore in its own cluster frees the number for a moment, which is no news while that run goes on. */
 function withWayOn(record: RecentlySetAside, asked: RequestRecord | undefined): GuestNowhere | undefined {
   const { cluster, vmid, type, name, node, isAway } = record;
-  const guest = { cluster, vmid, type, name, node };
+  const asPlanned = asked?.plan.guests?.find((one) => one.cluster === cluster && one.vmid === vmid);
+  const guest = { cluster, vmid, type, name, node, asPlanned };
   if (!isAway)
     return asked?.state === 'running' || asked?.state === 'undoing'
       ? undefined

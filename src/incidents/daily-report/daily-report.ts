@@ -166,7 +166,8 @@ export class DailyReport {
     return oneRoutePerPlace(routes).map(({ place }) => {
       const sight = sightAt(this.#parts, whole.cluster, place);
       const mayName = (other: string) => other === whole.cluster || mayNameClusterAt(this.#parts.config, other, place);
-      const visible = { ...visibleFacts(whole, sight), nowhere: visibleNowhere(whole.nowhere ?? [], sight, mayName) };
+      const nowhere = visibleNowhere(whole.nowhere ?? [], ({ vmid }) => !sight.hides(vmid), mayName);
+      const visible = { ...visibleFacts(whole, sight), nowhere };
       const scene = { ...visible, notes: { ...visible.notes, guestChanges: this.#guestChangesAt(whole, place) } };
       return { place, dueAt, scene, alone: dailyReportCard(scene) };
     });

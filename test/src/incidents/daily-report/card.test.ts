@@ -107,7 +107,15 @@ test('the daily report gives each count once, and keeps last night’s figures u
 
 test('a guest that is set aside and exists in no cluster is in the report, which then has no tick', () => {
   const nowhere = [
-    { ...guest(310), type: 'lxc', cluster: 'off', node: 'alder', onward: 'south', wasRunning: true } as const,
+    {
+      ...guest(310),
+      type: 'lxc',
+      cluster: 'off',
+      node: 'alder',
+      onward: 'south',
+      wasRunning: true,
+      asPlanned: undefined,
+    } as const,
   ];
   const scene = { ...CALM, now: NOW, outcomes: HEALTHY, nowhere };
   expect(dailyReportCard(scene).title).toBe('Daily report, cluster off: 1 guest SET ASIDE');
