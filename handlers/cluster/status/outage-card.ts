@@ -1,4 +1,4 @@
-import { nextStep } from '../../../src/core/alerts/advice.ts';
+import { adviceOf, nextStep } from '../../../src/core/alerts/advice.ts';
 import { ALERT_KEYS } from '../../../src/core/alerts/alert-keys.ts';
 import type { Incident } from '../../../src/core/alerts/incident.ts';
 import { type KeepOffOrder, keepOffText } from '../../../src/core/alerts/keep-off.ts';
@@ -12,9 +12,10 @@ import type { Card, CardText } from '../../../src/core/chat/card.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { cardText, cardTimeNear } from '../../../src/core/text/card-text.ts';
+import { belongsInDetails } from '../../../src/core/text/folded.ts';
 import { countOf, listFirstNames } from '../../../src/core/text/format.ts';
 import { type GuestOutcome, outcomeRows } from '../../../src/core/text/outcome-rows.ts';
-import { joinText } from '../../../src/core/text/parts.ts';
+import { isKeepOffOrder, joinText } from '../../../src/core/text/parts.ts';
 import { namesOfGuests } from '../../../src/core/text/stated.ts';
 
 /** While a node has failed, `status` names it, the guests that are down and the alert. What follows from them is folded. */
@@ -38,7 +39,8 @@ export interface Outage {
 }
 
 /** `whole` is the card of an ordinary day, which goes under Details. */
-export function outageCard(outage: Outage, whole: Card, { clock, reader, zone }: ReadContext): SummaryCard {
+export async function outageCard(outage: Outage, whole: Card, context: ReadContext): Promise<SummaryCard> {
+  const { clock, reader, zone } = context;
   const nodes = outage.alerts.flatMap(nodeOf).sort();
   const { down, starting, unknown } = sortGuests(outage, nodes);
   const times = down.flatMap(({ lastSuccessAt }) => lastSuccessAt ?? []);
@@ -49,7 +51,6 @@ export function outageCard(outage: Outage, whole: Card, { clock, reader, zone }:
 
   const lines = [...outage.keepOff.map((order) => keepOffText(order)), ...rows.lines];
   if (unknown.length > 0) lines.push(cardText`These may still run, or be down: ${namesOfGuests(unknown)}`);
-  lines.push(quorumLine(outage.spare), ...runningLines(outage), ...outage.otherTroubles);
   const states = [`${listFirstNames(nodes, MAX_NODES)} UNREACHABLE`];
   if (down.length > 0) states.push(`${countOf(down.length, 'guest')} DOWN`);
   if (unknown.length > 0) states.push(`${countOf(unknown.length, 'guest')} UNKNOWN`);
@@ -59,11 +60,12 @@ export function outageCard(outage: Outage, whole: Card, { clock, reader, zone }:
   ]);
   const folded = outage.open.filter((alert) => outage.alerts.includes(alert) || followsFrom(alert, nodes, vmids));
   const toSee = folded.filter((alert) => outage.alerts.includes(alert) || alert.severity === 'critical');
-  const links = toSee.slice(0, MAX_NODES).map(({ id }) => [{ says: `alert ${id}`, to: { alert: id } }]);
+  lines.push(quorumLine(outage.spare), ...runningLines(outage), ...outage.otherTroubles);
+  lines.push(...(await stepLines(toSee, context)));
   return {
     title: `${states.join(', ')}: cluster ${reader.name}`,
     tone: down.length > 0 ? 'bad' : 'warning',
-    lines: [...lines, nextStep({ id: 'see-alert', says: cardText`see ${joinText(links, ' and ')}.`, needs: [] })],
+    lines,
     details: [
       ...rows.details,
       whole.title,
@@ -74,6 +76,19 @@ export function outageCard(outage: Outage, whole: Card, { clock, reader, zone }:
     nodes: whole.nodes,
     summary: { folded: folded.map(({ id }) => id), alertsAt: lines.length, lead: 'Apart from this outage: ' },
   };
+}
+
+/** The step is that of the alert, unless several alerts have one each, or it makes sense only beside the alert's other lines. */
+async function stepLines(toSee: readonly Incident[], { alerts }: ReadContext): Promise<CardText[]> {
+  const links = toSee.slice(0, MAX_NODES).map(({ id }) => [{ says: `alert ${id}`, to: { alert: id } }]);
+  const names = joinText(links, ' and ');
+  const [only, ...others] = toSee;
+  const card = only && others.length === 0 ? await alerts.card(only) : undefined;
+  const step = card?.lines?.find((line) => !belongsInDetails(line) && adviceOf(line));
+  // An order to keep the node off is the first line already.
+  if (!step || card?.code?.length || isKeepOffOrder(step) || adviceOf(step)?.id === 'keep-off')
+    return [nextStep({ id: 'see-alert', says: cardText`see ${names}.`, needs: [] })];
+  return [step, cardText`Go on in ${names}, which stays up to date.`];
 }
 
 /** HA may have taken a guest to another node, where only the alert still connects it with the outage. */

@@ -1,4 +1,4 @@
-import { adviceLines } from '../../core/alerts/advice.ts';
+import { adviceLines, adviceOf, nextStep } from '../../core/alerts/advice.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
 import { keepOffText, NO_ORDERS, type NodeOrders, restoredCopyWarning } from '../../core/alerts/keep-off.ts';
 import type { GuestName } from '../../core/alerts/news.ts';
@@ -98,6 +98,16 @@ function rejoinLines(incident: Incident, node: string, orders: NodeOrders, down:
     ];
   const invitation = stated.rejoin({ kind: 'rejoin', node, isSafe: true });
   return adviceLines({ id: 'may-rejoin', says: recoverOrRejoin(node, down, invitation), needs: [node] });
+}
+
+export const BRING_NODE_BACK = 'bring-node-back';
+
+/** Where nothing else can start the guests that are down, the leave to start their node becomes a request. */
+export function asOnlyWay(line: CardText, node: string, keepsData: boolean): CardText {
+  const advice = adviceOf(line);
+  if (advice?.id !== 'may-rejoin') return line;
+  const says = cardText`${stated.orderToRejoin(node)}${keepsData ? ', and delete nothing there' : ''}.`;
+  return nextStep({ ...advice, id: BRING_NODE_BACK, says });
 }
 
 /**

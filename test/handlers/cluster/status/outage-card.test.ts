@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
+import { nextStep } from '../../../../src/core/alerts/advice.ts';
 import type { AlertReader, Incident } from '../../../../src/core/alerts/incident.ts';
 import { NO_ORDERS } from '../../../../src/core/alerts/keep-off.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
 import type { ShownOutcome } from '../../../../src/core/alerts/outcome.ts';
+import type { Card } from '../../../../src/core/chat/card.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { noAlerts, summaryOf } from '../../../support/commands/call-command.ts';
 import { fourNodes, NOW, withNodesOff } from '../../../support/commands/fake-cluster-reader.ts';
@@ -66,11 +68,13 @@ const outcomesIn = (state: 'bad' | 'unknown'): ShownOutcome[] =>
     alert: '4r9kr',
   }));
 
+const STEP = nextStep({ id: 'may-rejoin', says: 'ovh1 may be started or reconnected now.', needs: ['ovh1'] });
+
 function statusBeside(more: Partial<AlertReader> = {}, site = world()) {
   const alerts: AlertReader = {
     ...noAlerts,
     list: async () => OPEN,
-    card: async ({ news }) => ({ title: news[0]!.text, tone: 'plain' }),
+    card: async ({ news }) => ({ title: news[0]!.text, tone: 'plain', lines: [STEP] }),
     outcomes: async () => outcomesIn('bad'),
     ...more,
   };
@@ -83,6 +87,17 @@ test('in an outage, status names the node, the guests that are down and the aler
   expect(card.details?.map(cardTextAsString)).toEqual(
     expect.arrayContaining(['Replication FAILED: 104-0', 'ovh1: UNREACHABLE']),
   );
+});
+
+test.each<[string, Partial<Card>]>([
+  ['has no step', { lines: [] }],
+  ['has lines for root', { code: ['pvecm expected 1'] }],
+  ['says how to keep the lost changes', { lines: [nextStep({ id: 'keep-off', says: 'keep them.', needs: [] })] }],
+])('where the alert %s, the step is to see it', async (_, more) => {
+  const { lines = [] } = await statusBeside({
+    card: async () => ({ title: 'a', tone: 'bad', lines: [STEP], ...more }),
+  });
+  expect(lines.map(cardTextAsString).filter((line) => line.startsWith('Next'))).toEqual(['Next: see alert 4r9kr.']);
 });
 
 test('guests of a node that is not fenced yet are not called down', async () => {
