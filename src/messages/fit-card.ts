@@ -94,9 +94,8 @@ export function fitCardToSetup<C extends CardWithOffers>(
   const blocks = ways.flatMap(blockToType);
   const foldedBlocks = [...(rootLines.length > 0 ? blocks : []), ...otherWays.flatMap(blockToType)];
   lines.push(...[...new Set(foldedBlocks)].map((block) => codeBlock(block)));
-  lines.push(
-    ...otherWays.filter((way) => 'inProxmox' in way).map((way) => inDetails(`By hand: ${describeByHand(way)}`)),
-  );
+  const foldedSteps = new Set(otherWays.filter((way) => 'inProxmox' in way).map(describeByHand));
+  lines.push(...[...foldedSteps].map((step) => inDetails(`By hand: ${step}`)));
   const ownCode = card.code?.filter((own) => !blocks.some((block) => block.endsWith(`\n${own}`))) ?? [];
   // Two different deeds must never be pasted at once, unless they are the parts of one step.
   const deeds = Map.groupBy(shown, ({ command }) => ofStep.length > 0 || command.name.replace(/^(?:ct|vm) /, ''));

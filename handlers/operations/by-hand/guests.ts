@@ -6,6 +6,7 @@ import { onItsNode, vmidWord } from '../../../src/core/operations/by-hand.ts';
 import { GUEST_TOOL } from '../../../src/core/pve/type-words.ts';
 import { endReceiveLine } from '../../../src/core/pve/unfinished-receive.ts';
 import { linesToKeep, linesToMoveInHa, linesToStart } from '../../guest/recover/by-hand.ts';
+import { linesToFindAndSwapBack } from '../../guest/recover/swap-by-root.ts';
 
 /** How people change a guest without the bot. `pct`, `qm` and `vzdump` work only on the node that has the guest. */
 
@@ -27,8 +28,20 @@ export const recoverByHand =
     const { vmid, node: from } = guest;
     const own = replicationJobs.filter((job) => job.guest === vmid);
     if (guest.isNodeUp && target !== undefined) {
-      // Kept disks go with their kept config, and only the node program can tell which file that is.
-      if (setAside?.some((kept) => kept.vmid === vmid && kept.node === target)) return undefined;
+      // Kept disks go with their kept config.
+      const aside = setAside?.find((kept) => kept.vmid === vmid && kept.node === target);
+      if (aside) {
+        const enabled = own.filter(({ disabled }) => !disabled).map(({ id }) => id);
+        const lines = linesToFindAndSwapBack({ vmid, type, node: from }, aside, enabled);
+        return aside.volumes.length === 0
+          ? undefined
+          : {
+              does: `give ${vmid} its old configuration back`,
+              on: from,
+              caution: `Only if ${target} is up and still has them. The lines do nothing while ${vmid} runs or is in HA. They delete nothing, and leave its firewall rules as they are.`,
+              lines: [lines.join(' &&\n')],
+            };
+      }
       const jobs = own.some((job) => job.target === target) ? own.map(({ id }) => id) : [];
       const home = haSetup?.rules.find(({ guests }) => guests.includes(haSid({ vmid, type })));
       const failsBack = jobs.length > 0 && home?.nodes.some(({ priority }) => priority > haPriorityOf(home, target));

@@ -1,6 +1,7 @@
 import type { BackupJob, ReplicationJob } from '../cluster/cluster.ts';
 import type { GuestType } from '../cluster/guests.ts';
 import type { HaSetup } from '../ha/ha.ts';
+import type { SetAside } from '../store/set-aside.ts';
 
 /** How a person does what a command does, where the bot cannot. */
 export type ByHand = LinesToType | PlaceInProxmox;
@@ -44,6 +45,6 @@ export interface ByHandFacts {
   >[];
   readonly nodeCount?: number;
   readonly haSetup?: HaSetup;
-  /** The configs that were set aside for a restore, each with the node that keeps its disks. */
-  readonly setAside?: readonly { readonly vmid: number; readonly node: string }[];
+  /** The configs that were set aside for a restore, each with the node that keeps its disks. The newest comes first. */
+  readonly setAside?: readonly Pick<SetAside, 'vmid' | 'node' | 'digest' | 'volumes'>[];
 }
