@@ -39,6 +39,22 @@ test('a line waits for its answer and then no longer does', async () => {
   await shows(alice, ['ct list', 'done']);
 });
 
+test('a note that the bot waits goes away when the answer has come', async () => {
+  const { web, desk, session, page } = await openWeb();
+  const { promise: answered, resolve: answer } = Promise.withResolvers<void>();
+  desk.command = async (ask) => {
+    await ask.reply({ ...card('Waiting for ovh4…'), private: true, isPassing: true });
+    await answered;
+    await ask.reply(card('done'));
+  };
+  const alice = await page('alice');
+  await post(web.url, session, '/api/say', { id: '1', person: 'alice', channel: 'ops', input: { text: 'ct list' } });
+  await expect.poll(() => titles(alice)).toContain('Waiting for ovh4…');
+  answer();
+  await expect.poll(() => titles(alice)).toContain('done');
+  expect(titles(alice)).not.toContain('Waiting for ovh4…');
+});
+
 test('a desk that throws still gives an answer, without the reason in it', async () => {
   const { web, desk, session, errors, page } = await openWeb();
   desk.command = () => Promise.reject(new Error('token=hunter2'));

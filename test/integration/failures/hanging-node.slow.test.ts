@@ -146,7 +146,9 @@ describe('a command waits', () => {
       oscar.reads('CT 120 staging: running'),
     ]);
     for (const card of cards) expect(card).not.toContain('does not answer');
-    expect(world.oscar.waitingNotes()).toEqual([expect.stringContaining('Waiting for ovh4…')]);
+    // Slack cannot take the note away, so it must promise nothing that has come true by now.
+    expect(world.oscar.waitingNotes()).toEqual([expect.stringMatching(/^\W*Waiting for ovh4…\s*$/)]);
+    expect([...world.oscar.sees(), ...oscar.sees()].join()).not.toContain('answer follows');
     expect(world.nina.waitingNotes()).toEqual([]);
     await expect.poll(() => oscar.sees().join()).not.toContain('Waiting for ovh4');
     expect(server.violations).toEqual([]);
