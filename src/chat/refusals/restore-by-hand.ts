@@ -1,3 +1,4 @@
+import { nextStep } from '../../core/alerts/advice.ts';
 import { newestUsableBackup } from '../../core/backups/usable-backups.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import type { Guest, VisibleCluster } from '../../core/cluster/cluster.ts';
@@ -46,10 +47,11 @@ export async function describeRestoreByHand(vmids: string, reader: VisibleCluste
     overwrite: 'yes',
     ...(starts && { start: 'yes' }),
   });
+  const says = cardText`type the line below as root on a node that is up, and then ${restore}`;
   return {
     lines: [
       `Only a backup brings back ${numberGuests(guests)}. Go on only if you have seen that ${nodes.join(' and ')} is off.`,
-      cardText`Next: type the line below as root on a node that is up, and then ${restore}`,
+      nextStep({ id: 'by-hand', says, needs: [] }),
       cardText`The line sets the old configurations aside, and deletes nothing.`,
       ...restores.filter((one) => !isWhole(one)).map((one) => describeLack(one, starts)),
     ],

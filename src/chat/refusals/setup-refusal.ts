@@ -1,5 +1,5 @@
 import { missingOptions, type ParsedCommand } from '../../commands/parse.ts';
-import { adviceLines } from '../../core/alerts/advice.ts';
+import { adviceLines, adviceOf } from '../../core/alerts/advice.ts';
 import type { Card, CardText } from '../../core/chat/card.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
 import { adviceForOneOfTwo, mayUseHa } from '../../core/cluster/regain-quorum.ts';
@@ -50,11 +50,11 @@ export async function refusalForSetup(asked: Asked, obstacle: SetupObstacle, par
     ? 'For the other guests, get the lines to type by naming'
     : 'To get the lines to type by hand, name';
   const last = isForOne && !restore?.isForAll ? [`${whose} one guest at a time.`] : [];
-  if (!restore) return { ...card, lines: [...first, ...(card.lines ?? []), ...last], nodes };
+  if (!restore) return { ...card, lines: afterQuorum(first, [...(card.lines ?? []), ...last]), nodes };
   const toAllow = cardText`To allow it in chat, ${obstacle.next}`;
   return {
     ...card,
-    lines: [...first, ...obstacle.reasons, ...restore.lines, ...last, toAllow],
+    lines: afterQuorum(first, [...obstacle.reasons, ...restore.lines, ...last, toAllow]),
     code: [restore.code],
     nodes,
   };
@@ -72,8 +72,17 @@ async function quorumLines(cluster: string, { clusters }: Parts): Promise<CardTe
   const reader = clusters.get(cluster)?.reader();
   const membership = await unlessFailed(async () => reader?.membership());
   if (!reader || !membership || membership.quorate) return [];
-  const advice = adviceLines(adviceForOneOfTwo(membership, await mayUseHa(reader)), 'First: ');
+  const advice = adviceLines(adviceForOneOfTwo(membership, await mayUseHa(reader)));
   return ['The cluster has no quorum, so nothing can be changed by hand either.', ...advice];
+}
+
+/** Where the card says how to regain quorum, that is its one step. */
+function afterQuorum(ofQuorum: readonly CardText[], lines: readonly CardText[]): CardText[] {
+  const asLater = (line: CardText) => {
+    const step = ofQuorum.some(adviceOf) && adviceOf(line);
+    return step ? cardText`Once there is quorum, ${step.says}` : line;
+  };
+  return [...ofQuorum, ...lines.map(asLater)];
 }
 
 const TYPE_OF_NOUN = { ct: 'lxc', vm: 'qemu' } as const;

@@ -61,12 +61,14 @@ export function incidentOffers(
   const fixes = offersToFix(incident, judge, scene.requests).filter((offer) => !restoresAgain(offer));
   const isLocked = ({ options }: CommandOffer) =>
     unlocks.some((one) => options['vmid']?.split(',').includes(one.options['vmid'] ?? ''));
-  const offers = [
+  const helping = [
     ...distinctOffers([...unlocks, ...offersFromDetectors(open)]),
     ...(scene.siteOffers?.(open) ?? []),
     ...systemOffers(open),
     ...fixes.flatMap((offer) => inDetailsIf(isLocked(offer), [offer])),
   ];
+  const isAboutBackups = open.some(({ kind }) => kindInfo(kind).topic === 'backup');
+  const offers = isAboutBackups ? withTwoKindsInSight(helping) : helping;
   // It notifies nobody, so there is nothing to answer.
   if (incident.heldFor === 'silenced') return offers.filter(isAvailable);
   // A phone must show the next step of an outage. Without one, the node may be a standby, whose absence is expected.
@@ -80,10 +82,19 @@ export function incidentOffers(
   return [...offers, ...inDetailsIf(hasNextStep, expectedOffers(incident))].filter(isAvailable);
 }
 
+const verbOf = ({ command }: CommandOffer) => command.replace(/^(ct|vm) /, '');
+
+/** Each problem on a card brings its own buttons. Those of the step and of one other command stay, and Details has the rest. */
+function withTwoKindsInSight(offers: readonly CommandOffer[]): CommandOffer[] {
+  const inSight = offers.filter(({ isInDetails }) => !isInDetails);
+  const steps = inSight.filter(({ style }) => style === 'primary');
+  const kinds = [...new Set([...steps, ...inSight].map(verbOf))].slice(0, 2);
+  return offers.flatMap((offer) => inDetailsIf(!kinds.includes(verbOf(offer)), [offer]));
+}
+
 /** Returns the request that does what the alert asks for, unless the same is left to do for another of its guests. */
 export function findHandlingRequest(incident: Incident, { requests = [], ...scene }: AlertCardContext) {
   if (requests.length === 0) return undefined;
-  const verbOf = ({ command }: CommandOffer) => command.replace(/^(ct|vm) /, '');
   const left = incidentOffers(incident, { ...scene, requests }, () => true).map(verbOf);
   const taken = incidentOffers(incident, scene, () => true).filter((offer) => !left.includes(verbOf(offer)));
   return taken.map((offer) => findRequestDoing(offer, requests)).find(Boolean);

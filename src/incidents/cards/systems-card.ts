@@ -3,7 +3,7 @@ import type { News } from '../../core/alerts/news.ts';
 import { severityRank } from '../../core/alerts/severity.ts';
 import type { Card, CardText, CommandOffer } from '../../core/chat/card.ts';
 import { SITE_LINK_CUT, SYSTEM_NAMES, type SystemName } from '../../core/systems/systems.ts';
-import { cardText } from '../../core/text/card-text.ts';
+import { cardText, cardTextAsString } from '../../core/text/card-text.ts';
 import { codeBlock, inDetails } from '../../core/text/folded.ts';
 import { countOf, listFirstNames } from '../../core/text/format.ts';
 import { joinText } from '../../core/text/parts.ts';
@@ -16,6 +16,8 @@ import { describeNewsSubject, endedGroupTitle, isKeptOff, membersTable } from '.
 
 /** Up to this many problems are described one by one. Of more, only the most severe of each kind is. */
 const MAX_DESCRIBED = 3;
+/** A shorter text may stand once for each problem. */
+const LONG_TEXT = 60;
 
 interface LikelyCause {
   readonly title: string;
@@ -26,8 +28,8 @@ interface LikelyCause {
 export function systemsCard(members: readonly News[]): Pick<Card, 'title' | 'lines' | 'table' | 'code'> {
   const open = sortCausesFirst(members.filter(({ phase }) => phase !== 'ends'));
   const ended = members.filter(({ phase }) => phase === 'ends');
-  const table = membersTable([...open, ...ended].map((news) => [describeNewsSubject(news), newsHeadline(news)]));
-  if (open.length === 0) return { title: endedTitle(sortCausesFirst(ended)), table };
+  const { table, headlines } = tableOf([...open, ...ended]);
+  if (open.length === 0) return { title: endedTitle(sortCausesFirst(ended)), lines: headlines, table };
 
   // Guests that went down together would all say the same.
   const isFew = open.length <= MAX_DESCRIBED && open.filter(({ kind }) => kind === 'guest-down').length < 2;
@@ -41,14 +43,15 @@ export function systemsCard(members: readonly News[]): Pick<Card, 'title' | 'lin
   const shown = [...orders, ...others.slice(0, cause ? 0 : 1)];
   const later = others.filter((news) => !shown.includes(news));
 
-  const lines = meaningLines(described, open, isFew);
+  const alike = groupAlike(described, describeInFull);
+  const lines = isFew ? linesOfFew(alike) : described.map((news) => describeKind(news, open));
   if (cause) {
     lines.unshift(`These began together. Likely cause: ${cause.explanation}.`);
     lines.push(nextStep({ id: 'check-network', says: cause.next, needs: [] }));
   }
   lines.push(...shown.flatMap(({ advice }) => adviceLines(advice)));
   lines.push(...later.flatMap(({ advice }) => adviceLines(advice, cause ? 'Then: ' : undefined)).map(inDetails));
-  lines.push(...(shellBlock(later) ?? []).map((block) => codeBlock(block)));
+  lines.push(...(shellBlock(later) ?? []).map((block) => codeBlock(block)), ...headlines);
 
   let title = titleOf(worst);
   if (cause && !isSiteLink(worst)) title = `${cause.title}: ${title}`;
@@ -57,7 +60,7 @@ export function systemsCard(members: readonly News[]): Pick<Card, 'title' | 'lin
     title,
     lines,
     code: shellBlock(shown),
-    table: isFew && ended.length === 0 ? undefined : table,
+    table: isFew && alike.length === open.length && ended.length === 0 ? undefined : table,
   };
 }
 
@@ -78,15 +81,48 @@ function urgentProblems(open: readonly News[], worst: News): readonly News[] {
   return [...new Set(urgent)].filter((news) => !isSiteLink(news));
 }
 
-function meaningLines(described: readonly News[], open: readonly News[], isFew: boolean): CardText[] {
-  if (open.length === 1) return open.flatMap((news) => news.lines);
-  return described.map((news) => {
-    const { title, lines } = news;
-    if (isFew) return joinText([cardText`${title}.`, ...lines], ' ');
-    const moreCount = open.filter(({ kind }) => kind === news.kind).length - 1;
-    const more = moreCount > 0 ? ` (and ${moreCount} more)` : '';
-    return joinText([cardText`${title}${more}.`, ...lines.slice(0, 1)], ' ');
+type Alike = readonly [first: News, ...others: News[]];
+
+/** Long texts that differ only in their guests and figures, such as the numbers of nodes, say the same. */
+function groupAlike(problems: readonly News[], textOf: (news: News) => CardText): Alike[] {
+  const groups = Map.groupBy(problems, (news) => {
+    const text = cardTextAsString(textOf(news));
+    return text.length < LONG_TEXT
+      ? news
+      : text.replace(/\b\d{3,9} [\w.-]+|\d[\d.:]*(?: (?:s|min|h|days?|[KMGT]iB)\b)?/g, '');
   });
+  return [...groups.values()].flatMap(([first, ...others]): Alike[] => (first ? [[first, ...others]] : []));
+}
+
+/** A row points to an earlier one that says the same, and Details has its own words. */
+function tableOf(members: readonly News[]) {
+  const earlier = new Map(
+    groupAlike(members, newsHeadline).flatMap(([first, ...others]) => others.map((news) => [news, first] as const)),
+  );
+  const rows = members.map((news) => {
+    const like = earlier.get(news);
+    return [describeNewsSubject(news), like ? `like ${describeNewsSubject(like)}` : newsHeadline(news)];
+  });
+  return { table: membersTable(rows), headlines: [...earlier.keys()].map(newsHeadline).map(inDetails) };
+}
+
+const withMore = (title: CardText, moreCount: number): CardText =>
+  cardText`${title}${moreCount > 0 ? ` (and ${moreCount} more)` : ''}.`;
+
+const describeInFull = ({ title, lines }: News, moreCount = 0): CardText =>
+  joinText([withMore(title, moreCount), ...lines], ' ');
+
+function linesOfFew(groups: readonly Alike[]): CardText[] {
+  return groups.flatMap(([first, ...others]) => {
+    // The title of the card is that of a single problem.
+    if (groups.length === 1 && others.length === 0) return first.lines;
+    return [describeInFull(first, others.length), ...others.map((news) => inDetails(describeInFull(news)))];
+  });
+}
+
+function describeKind({ kind, title, lines }: News, open: readonly News[]): CardText {
+  const moreCount = open.filter((news) => news.kind === kind).length - 1;
+  return joinText([withMore(title, moreCount), ...lines.slice(0, 1)], ' ');
 }
 
 /** Other systems depend on these, so their problems come first. */

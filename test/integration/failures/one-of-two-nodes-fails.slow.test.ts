@@ -83,7 +83,7 @@ test('with a token alone quorum comes before the lines to type, and a standby is
   const world = await withDeadNode(false);
   const { alice } = world;
   await alice.says('recover 101');
-  expect(await alice.reads('qm start 101')).toMatch(STEPS);
+  expect(await alice.reads('qm start 101', 'Once there is quorum, start 101 elsewhere')).toMatch(STEPS);
 
   await alice.says('alert silence node:pve2 reason:standby');
   await alice.reads('silence node pve2', 'checks of guests are paused');

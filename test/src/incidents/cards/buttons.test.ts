@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { News } from '../../../../src/core/alerts/news.ts';
+import { backupTestOffer } from '../../../../src/core/backups/usable-backups.ts';
 import { ACKNOWLEDGE_LABEL } from '../../../../src/core/text/common-words.ts';
 import { incidentOffers, offersFromDetectors } from '../../../../src/incidents/cards/buttons.ts';
 import { cardContext, news, of } from '../failover/failover-samples.ts';
@@ -24,6 +25,24 @@ test.each([
     ]);
   },
 );
+
+test('beside a full storage, the buttons of a third command are in Details', () => {
+  const facts = { storage: 'pbs' };
+  const guests = [{ vmid: 103, result: 'failed', error: 'timeout' } as const];
+  const full = news({ kind: 'storage-full', incident: 'storage/pbs', facts });
+  const members = [
+    full,
+    news({ kind: 'backup-failed', incident: 'backup/nightly', facts, guests }),
+    { ...news({ kind: 'backup-too-old', incident: 'backup-age' }), offers: [backupTestOffer(104)] },
+  ];
+  const alert = { ...of(full), news: members };
+  const buttons = incidentOffers(alert, cardContext, (name) => !name.startsWith('alert '));
+  expect(buttons.map(({ command, isInDetails }) => [command, isInDetails])).toEqual([
+    ['backup test', true],
+    ['storage space', undefined],
+    ['backup run', undefined],
+  ]);
+});
 
 const lacking = (vmid: string, target: string) =>
   ({

@@ -73,3 +73,15 @@ test('two disks blame no network, and each says what it means and needs', () => 
   ]);
   expect(drawnCard(both!, cardContext).details).toContain('Next: repair osd.2.');
 });
+
+test('problems that say the same at length are told once, and the table names each', () => {
+  const title = (node: string) => `The second leg of the bond that carries the storage is DOWN on ${node}`;
+  const legs = ['ovh1', 'ovh2'].map((node) => ({ ...leg(node), ...worded(title(node), ['One leg is left.']) }));
+  const { lines, details, table } = drawnCard(after(legs)[0]!, cardContext);
+  expect(lines?.slice(1, -1)).toEqual([`${title('ovh1')} (and 1 more). One leg is left.`]);
+  expect(table?.rows).toEqual([
+    ['bond0 on ovh1', title('ovh1')],
+    ['bond0 on ovh2', 'like bond0 on ovh1'],
+  ]);
+  expect(details).toContain(`${title('ovh2')}. One leg is left.`);
+});

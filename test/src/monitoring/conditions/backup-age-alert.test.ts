@@ -11,6 +11,21 @@ test('a guest whose only backup is damaged is said to have no usable one', () =>
   expect(monitoring().sees([failed])).toMatch(/^No USABLE backup: 102 shop\n.*damaged/);
 });
 
+test('a flaw that several guests share is said once, and after a loss of chunks no retry is green', () => {
+  const { memory, sees, world } = monitoring();
+  const guests = [guest, { ...guest, vmid: 103, name: 'wiki' }];
+  Object.assign(world.guests, { 103: guests[1] });
+  Object.assign(memory.since, { 103: 0 });
+  const text = sees([old, { ...old, volid: old.volid.replace('102', '103'), notes: 'wiki' }], {
+    failedAt: { 102: LISTED_AT, 103: LISTED_AT },
+  });
+  expect(text?.split('\n').filter((line) => line.includes('not verified'))).toEqual([
+    'The newest backup of these is not verified since the damage: 102 shop, 103 wiki',
+  ]);
+  const { troubles } = assessBackupAges(memory, guests as never, { at: LISTED_AT, world } as never);
+  expect(failedBackupOffers(troubles as never).map(({ style }) => style)).toEqual([undefined, undefined, undefined]);
+});
+
 describe('of recorded backups the channel says', () => {
   test('that the guest of this cluster has none, though another cluster backs up the same number', () => {
     const said = saidOf('11');
