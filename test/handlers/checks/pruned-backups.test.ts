@@ -259,6 +259,9 @@ const approvedWith = (...codes: PlanDangerCode[]) =>
   });
 const ownBackup = { vmid: 150, backup: aged(150, 400).volid };
 const noted = (...all: string[]) => world({ backups: all.map((notes, day) => aged(150, 400 + day, { notes })) });
+const ofTwin = (age: number, parts: Partial<Backup> = {}) =>
+  aged(150, age, { owner: 'another-cluster', twin: { maker: 'there', data: 'current' }, ...parts });
+const moved = (...others: Backup[]) => world({ backups: [ofTwin(400, { notes: 'gone-150 bascule:k3x9' }), ...others] });
 const newJob = (keep: string) => joinJob({ job: 'new', newJob: { schedule: '02:30', storage: 'backups', keep } });
 const onServer = world({ serverPruneJobs: [], backups: [] });
 const days = (from: number, count: number) => Array.from({ length: count }, (_, day) => from + day);
@@ -310,6 +313,10 @@ test.each<Row>([
   ['says nothing of a guest that the plan destroys again', [create(), destroy({ vmid: 150 })], NOTHING, forNewGuests, kept(150, 400)],
   ['lets one backup of a guest that comes back expire as usual', restore(ownBackup), [fact('Expire as usual')], forNewGuests, kept(150, 400)],
   ['warns where two of them go at once', restore(ownBackup), deletes(150, '2 backups of CT 150'), forNewGuests, kept(150, 400, 401)],
+  ['lets the backup of a move push out one more', restore(ownBackup), [fact('Expire as usual')], forNewGuests, moved(ofTwin(401))],
+  ['warns where more go after a move', restore(ownBackup), deletes(150, /3 backups of CT 150[^.]*\. With/), forNewGuests, moved(ofTwin(401), ofTwin(402))],
+  ['warns of a twin’s backup that is newer than the restored one', restore(ownBackup), deletes(150, '1 belongs to a guest of another'), forNewGuests, moved(ofTwin(399))],
+  ['warns of the backup of a twin that is meant to run', restore(ownBackup), deletes(150, '1 belongs to a guest of another'), forNewGuests, moved(ofTwin(401, { twin: { maker: 'there', data: 'current', apartFrom: ['off'] } }))],
   ['doubts only the backups that lack the name of a guest that comes back', restore(ownBackup), deletes(150, '1 may belong to another guest: “mail”.'), forNewGuests, noted('gone-150', 'mail')],
   ['doubts all if the backup of that guest cannot be opened', restore(ownBackup), deletes(150, '2 may belong to another guest'), forNewGuests, noted('gone-150', 'mail'), unanswered('backupGuest')],
   ['doubts all under the number of another guest', restore({ vmid: 151, backup: ownBackup.backup }), deletes(151, '1 may belong to another guest'), forNewGuests, world({ backups: [aged(150, 400), aged(151, 400, { notes: 'gone-150' })] })],
