@@ -27,9 +27,11 @@ interface Site {
   readonly restore?: string;
   /** The cluster that has written its record after the other. */
   readonly last?: string;
+  /** Requests that are done, the earliest first. A shutdown says who sets the guest aside. */
+  readonly done?: readonly (readonly [cluster: string, command: string, asideBy?: string])[];
 }
 
-function find({ records = [aside], north = [], south = [], restore, last }: Site) {
+function find({ records = [aside], north = [], south = [], restore, last, done = [] }: Site) {
   const entries = async (shelf: string) =>
     (shelf === AWAY_RECORDS && restore ? [] : records).map((value) => ({
       shelf,
@@ -43,6 +45,12 @@ function find({ records = [aside], north = [], south = [], restore, last }: Site
     clusters: ['north', 'south'],
     kept: { entries } as never,
     request: async () => ({ state: restore ?? 'done', plan: { intent } }) as never,
+    requests: async ({ commands }) =>
+      done.flatMap(([cluster, command, asideBy], n) => {
+        const target = { id: '310', vmid: 310, name: 'ledger', identity: MAC };
+        const plan = { target, intent: { asideBy, type: 'lxc', node: 'alder', until: 100 } };
+        return commands?.includes(command) ? ({ id: 'r', cluster, endedAt: 600 + n, plan } as never) : [];
+      }),
     lastSeen(name) {
       const guests = name === 'north' ? north : south;
       return guests === 'never seen' ? undefined : ({ guests } as never);
@@ -68,6 +76,12 @@ test.each<[string, boolean, Site]>([
   ['its number was released', false, { records: [{ ...aside, isNumberHeld: false }] }],
   ['a recovery is restoring it', false, { restore: 'running' }],
   ['that recovery has failed', true, { restore: 'failed' }],
+  ['that was left to root', true, { records: [], done: [['north', 'ct shutdown', 'root']] }],
+  ['root has not typed its line yet', false, { records: [], north: [ledger], done: [['north', 'ct shutdown', 'root']] }],
+  ['it was only shut down', false, { records: [], done: [['north', 'ct shutdown']] }],
+  ['that was left to root, and it was destroyed since', false, { records: [], done: [['north', 'ct shutdown', 'root'], ['south', 'ct destroy']] }],
+  ['that was left to root after an earlier destroy', true, { records: [], done: [['north', 'ct destroy'], ['north', 'ct shutdown', 'root']] }],
+  ['root has set it aside in the other cluster since', false, { done: [['south', 'ct shutdown', 'root']] }],
 ])('if %s, a guest that was set aside is named: %s', async (_, isNamed, site) => {
   expect((await find(site)).map(({ vmid }) => vmid)).toEqual(isNamed ? [310] : []);
 });
@@ -78,5 +92,13 @@ test('guests that went the same way share the way on, and have the way back', as
     'These are set aside on alder, and exist in no cluster: 310 ledger, 311 wiki. Details has the way back. ' +
       'To restore them from a backup: {root}restore vmid:310,311 overwrite:yes start:yes cluster:south',
     'To take 310 ledger back as it is: {root}recover vmid:310 target:alder cluster:north',
+  ]);
+});
+
+test('only root can take back a guest that was left to root', async () => {
+  const found = await find({ records: [], done: [['north', 'ct shutdown', 'root']] });
+  expect(describeNowhere(found).map(cardTextAsString)).toEqual([
+    expect.stringMatching(/^310 ledger was left for root to set aside on alder.*restore vmid:310 .* cluster:south$/),
+    expect.stringContaining('/etc/pve/nodes/alder/lxc/310.conf.kept-N'),
   ]);
 });
