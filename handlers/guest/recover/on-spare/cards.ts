@@ -18,13 +18,14 @@ import { cardText, commandText } from '../../../../src/core/text/card-text.ts';
 import { verbatim } from '../../../../src/core/text/parts.ts';
 import { sayOnce } from '../../../../src/core/text/say-once.ts';
 import { previewCard, resultCard } from '../../../cards/change-cards.ts';
+import { howToAttachDetached, lackingLines } from '../../restore/in-place-cards.ts';
 import { leftOutOutcomes, rootBlocksOf } from '../left-out-guests.ts';
 import { BACKUP_AGE } from '../plan-restore.ts';
 import { guestOf } from '../restore-cards.ts';
 import { type Comeback, comebackRows, describeAll, describeWorstLoss } from '../several-guests-plan.ts';
 import { outcomeOfMember, stepForLeftOut, stepToRecoverAgain, stepToStart } from '../several-guests-result.ts';
 import { newerCopyDangers, only } from '../zfs-copies/newer-copy.ts';
-import { isStandby, type SpareIntent } from './intent.ts';
+import { isStandby, type SpareIntent, type SpareRestoreIntent } from './intent.ts';
 import { STANDBY_AGE } from './plan-standby.ts';
 import { keepFromBootingLine } from './root-line.ts';
 
@@ -104,7 +105,17 @@ function offersOfBackups(plans: readonly SparePlan[]): readonly CommandOffer[] {
 }
 
 export const resultOnSpare = (plan: SparePlan, run: RunRecord): Card =>
-  resultCard(`${plan.intent.guest} runs on ${plan.intent.node}`, run);
+  resultCard(`${plan.intent.guest} ${lacksDisk(plan.intent) ? 'is stopped' : 'runs'} on ${plan.intent.node}`, run);
+
+/** The VM has left a disk here at an earlier stay, and is not started until somebody has attached it. */
+const lacksDisk = (intent: SpareIntent): intent is SpareRestoreIntent =>
+  !isStandby(intent) && intent.detached !== undefined;
+
+function stepToAttach(plans: readonly SparePlan[]) {
+  const ways = plans.flatMap(({ intent }) => (lacksDisk(intent) ? howToAttachDetached(intent) : []));
+  const offers = ways.flatMap((way) => way.offers).map((one, n) => (n === 0 ? one : { ...one, style: undefined }));
+  return ways[0] && { next: ways[0].says, offers };
+}
 
 /** So many guests fit into one line of any chat. */
 const GUESTS_PER_LINE = 12;
@@ -119,11 +130,13 @@ export function outcomesOnSpare(
   const failed = members.filter(({ state }) => state === 'failed');
   const stopped = failed.filter(({ plan, run }) => progressOnSpare(plan, run));
   const outcomes = members.map((member) => {
-    const on = member.plan.intent.node;
+    const { intent } = member.plan;
+    const on = intent.node;
     const notStarted = {
       guest: guestOf(member.plan),
       outcome: { is: 'did-not-start', on, wasRestored: true },
     } as const;
+    if (member.state === 'done' && lacksDisk(intent)) return { ...notStarted, cause: lackingLines(intent).join(' ') };
     return outcomeOfMember(member, on, stopped.includes(member) ? notStarted : undefined);
   });
   const guests = [...outcomes, ...leftOutOutcomes(leftOut, undefined)];
@@ -131,7 +144,7 @@ export function outcomesOnSpare(
     risks.filter(({ code }) => LASTING_DANGERS.includes(code)).map(({ says }) => ({ guest: target, says })),
   );
   const nodes = stopped.map(({ plan }) => plan.intent.node);
-  const step = stepToStart(stopped, nodes, 'fix the cause') ?? stepToRecoverAgain(failed);
+  const step = stepToStart(stopped, nodes, 'fix the cause') ?? stepToRecoverAgain(failed) ?? stepToAttach(plans);
 
   const atHome = Map.groupBy(plans, ({ intent }) => intent.home);
   const homes = [...atHome.keys()].join(' or ');

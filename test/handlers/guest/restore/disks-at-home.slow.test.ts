@@ -28,6 +28,8 @@ test('after a clean move a VM gets its data disk back, the spare’s disks are n
   const { messages } = await world.hears(async () => {
     const plan = await world.types('restore 102 overwrite:yes start:yes cluster:prod');
     expect(plan.text).toMatch(/scsi1 \(local-zfs:vm-102-disk-1\).*Data on scsi1: .* ago/s);
+    // Its job prunes the backups of the move as it prunes any, so nothing has to be typed.
+    expect(plan.text).toMatch(/^(?!.*(another cluster|by typing)).*Expire as usual/s);
     expect(await done(world, plan)).toMatch(/other cluster, which keeps them: \S+vm-102-disk-0/);
     await world.types('storage space node:virt2 storage:local-zfs cluster:spare');
   });
@@ -46,6 +48,8 @@ test('where no node tells how the disk was attached, the VM stays off until the 
   config.verbs = config.verbs.filter((verb) => !verb.startsWith('guest.'));
   await done(world, 'shutdown 102 backup:yes aside:yes cluster:prod');
   keepConfig(world.prod.world, world.guest('prod', 102)!);
+  await world.passes(3);
+  expect((await world.types('start 102')).text).toMatch(/exists in no cluster.*restore vmid:102 .*cluster:spare/s);
   await done(world, await world.presses('Restore and start 102 there'));
   await done(world, 'shutdown 102 backup:yes aside:yes cluster:spare');
 
@@ -55,4 +59,22 @@ test('where no node tells how the disk was attached, the VM stays off until the 
   expect(world.guest('prod', 102)).toMatchObject({ running: false, config: { onboot: 0 } });
   await done(world, await world.presses('Attach vm-102-disk-1'));
   expect(world.guest('prod', 102)?.config['scsi1']).toMatch(new RegExp(`^${volid},.*backup=0`));
+}, 240_000);
+
+test('if the spare dies, the recovery at home says that such a VM stays off, and has the button', async () => {
+  const world = await openSpareWorld();
+  await addDataDisk(world);
+  const config = world.prod.nodeProgram('virt1').config!;
+  config.verbs = config.verbs.filter((verb) => !verb.startsWith('guest.'));
+  await done(world, 'shutdown 102 backup:yes aside:yes cluster:prod');
+  keepConfig(world.prod.world, world.guest('prod', 102)!);
+  await done(world, await world.presses('Restore and start 102 there'));
+  await done(world, 'backup run 102 cluster:spare');
+  await world.dies('spare');
+
+  const result = await done(world, 'recover virt2 cluster:prod seen:"its power supply is dead"');
+  expect(world.guest('prod', 102)?.running).toBe(false);
+  expect(result).toMatch(/102 frontal stays DOWN.*lacks \S+vm-102-disk-1.*Next: attach it/s);
+  await done(world, await world.presses('Attach vm-102-disk-1'));
+  expect(world.guest('prod', 102)?.config['scsi1']).toContain('vm-102-disk-1');
 }, 240_000);
