@@ -9,7 +9,7 @@ import { isSavedAfterShutdown, type KeptContents } from './contents.ts';
 /** Until a restored guest has run, its old disks have all that it ever wrote, and the restored ones only an older part. */
 export type GoneOn = 'yes' | 'no' | 'unknown';
 
-type Reader = Pick<ClusterReader, 'nodes' | 'tasks' | 'guestDetail'>;
+type Reader = Pick<ClusterReader, 'nodes' | 'tasks' | 'taskWithLog' | 'guestDetail'>;
 
 export async function readGoneOn(
   aside: Pick<SetAside, 'until' | 'mayGoHome'>,
@@ -47,10 +47,15 @@ export async function wasNeverUsed(
   const [next] = tasks.filter((task) => task !== restore && task.start >= restore.start);
   // A later restore has given the guest other disks.
   if (next && !hasDone('restore')(next)) return false;
-  if (restore.type !== 'qmrestore') return true;
-  // A live restore starts its VM without a task of its own.
+  return (await hasStartedGuest(restore, reader)) === 'no';
+}
+
+/** A live restore starts its VM without a task of its own. */
+async function hasStartedGuest(restore: ProxmoxTask, reader: Pick<ClusterReader, 'taskWithLog'>): Promise<GoneOn> {
+  if (restore.type !== 'qmrestore') return 'no';
   const log = await unlessFailed(() => reader.taskWithLog(restore.upid));
-  return log !== undefined && !log.lines.some((line) => line.includes('live-restore'));
+  if (!log) return 'unknown';
+  return log.lines.some((line) => line.includes('live-restore')) ? 'yes' : 'no';
 }
 
 /** Nodes forget their tasks, so only a list that reaches back to the restore shows that no start has followed it. */
@@ -67,5 +72,5 @@ async function askTasks({ node, vmid }: Guest, since: number, reader: Reader): P
   const restore = tasks.find(hasDone('restore'));
   // An earlier start was one from the old disks.
   if (tasks.filter(hasDone('start')).some(({ start }) => start >= (restore?.start ?? since))) return 'yes';
-  return restore && !lists.includes(undefined) ? 'no' : 'unknown';
+  return restore && !lists.includes(undefined) ? hasStartedGuest(restore, reader) : 'unknown';
 }

@@ -12,6 +12,8 @@ interface Case {
   readonly detail?: object;
   readonly contents?: KeptContents;
   readonly mayGoHome?: boolean;
+  /** A line in the log of its restore. */
+  readonly log?: string | 'unread';
 }
 
 function parse(word: string) {
@@ -25,6 +27,7 @@ function judge({ listed = 'stopped', detail, contents = { since: 50, unsaved: []
     nodes: async () => (['a', 'b'] as const).map((name) => ({ name, online: on[name] !== 'off' })),
     tasks: async (node: 'a' | 'b') =>
       on[node] === 'unread' ? failure() : { tasks: on[node]?.split(' ').map(parse) ?? [] },
+    taskWithLog: async () => (on.log === 'unread' ? failure() : { lines: [on.log ?? ''] }),
     guestDetail: async () => detail ?? failure(),
   };
   const guest = { ...judgedKept().guest, node: 'a', status: listed };
@@ -36,6 +39,8 @@ test.each<[string, GoneOn, Case]>([
   ['no start has followed its restore', 'no', { a: 'restore@200' }],
   ['its start has failed, and its old node is off', 'no', { a: 'restore@200 start@210!', b: 'off' }],
   ['it was started, and stopped again', 'yes', { a: 'restore@200 start@210 shutdown@300' }],
+  ['its restore has started it', 'yes', { a: 'restore@200 shutdown@300', log: 'starting VM for live-restore' }],
+  ['the log of its restore cannot be read', 'unknown', { a: 'restore@200', log: 'unread' }],
   ['it was overwritten after that', 'yes', { a: 'restore@200 start@210 restore@300' }],
   ['it ran on another node', 'yes', { b: 'restore@200 start@210 migrate@300' }],
   ['it was moved without a start', 'no', { b: 'restore@200 migrate@300' }],
