@@ -54,7 +54,8 @@ export async function wasNeverUsed(
 async function hasStartedGuest(restore: ProxmoxTask, reader: Pick<ClusterReader, 'taskWithLog'>): Promise<GoneOn> {
   if (restore.type !== 'qmrestore') return 'no';
   const log = await unlessFailed(() => reader.taskWithLog(restore.upid));
-  if (!log) return 'unknown';
+  // A log that cannot be read has no lines, and a gap.
+  if (!log || (log.lines.length === 0 && log.gap)) return 'unknown';
   return log.lines.some((line) => line.includes('live-restore')) ? 'yes' : 'no';
 }
 

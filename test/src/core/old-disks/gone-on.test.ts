@@ -27,7 +27,7 @@ function judge({ listed = 'stopped', detail, contents = { since: 50, unsaved: []
     nodes: async () => (['a', 'b'] as const).map((name) => ({ name, online: on[name] !== 'off' })),
     tasks: async (node: 'a' | 'b') =>
       on[node] === 'unread' ? failure() : { tasks: on[node]?.split(' ').map(parse) ?? [] },
-    taskWithLog: async () => (on.log === 'unread' ? failure() : { lines: [on.log ?? ''] }),
+    taskWithLog: async () => (on.log === 'unread' ? { lines: [], gap: 'no answer' } : { lines: [on.log ?? ''] }),
     guestDetail: async () => detail ?? failure(),
   };
   const guest = { ...judgedKept().guest, node: 'a', status: listed };
