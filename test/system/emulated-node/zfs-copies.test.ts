@@ -96,7 +96,7 @@ test.each(GUESTS.flatMap((guest) => STORAGES.map((storage) => [guest.type, stora
     await machine.sh(`zfs snapshot -r tank/home@second; ${SEND}`);
     expect(await read(note(`rpool/copies/${volume}`))).toBe('stale');
     expect((await machine.tries(lines)).code).not.toBe(0);
-    // syncoid does this with --force-delete, when it finds no snapshot in common.
+    // ZFS itself advises -R when a job cannot delete a copy that has a clone.
     await machine.tries(`zfs destroy -R rpool/copies/${volume}`);
     expect(await read(note(clone))).toBe('afternoon');
   },
