@@ -5,13 +5,10 @@ import type { ShapeRule } from './card-shape.ts';
  * kind of its alert, the command that it answers, the topic of its notice, or the first part of its message's key.
  */
 export const SHAPE_EXCEPTIONS: Readonly<Record<string, readonly ShapeRule[]>> = {
-  'alert backup-too-old': ['repeats'],
   'alert disk-full': ['buttons'],
   'alert guest-service-failed': ['buttons'],
   'alert not-monitored': ['repeats'],
-  'alert of several systems': ['repeats'],
   'alert ssh-access-wrong': ['steps'],
-  'alert storage-full': ['buttons'],
   baseline: ['commands', 'buttons', 'repeats'],
   'command alert list': ['commands'],
   'command create': ['steps', 'commands'],
@@ -28,6 +25,5 @@ export const SHAPE_EXCEPTIONS: Readonly<Record<string, readonly ShapeRule[]>> = 
   'notice key-drift': ['buttons'],
   'notice rules-new': ['commands'],
   'notice rules-weekly': ['commands'],
-  'refusal by the set-up': ['steps'],
   roundup: ['commands'],
 };
