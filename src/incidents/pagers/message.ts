@@ -1,9 +1,17 @@
 import { createHash } from 'node:crypto';
 import { adviceOf } from '../../core/alerts/advice.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
-import type { Card } from '../../core/chat/card.ts';
-import { cardTextAsString, withRoot } from '../../core/text/card-text.ts';
+import type { Card, CardText } from '../../core/chat/card.ts';
+import {
+  cardText,
+  cardTextAsString,
+  cardTextParts,
+  commandText,
+  isCommandPart,
+  withRoot,
+} from '../../core/text/card-text.ts';
 import { rootLinesOfStep, withLinesFolded } from '../../core/text/folded.ts';
+import { BREAK } from '../../core/text/parts.ts';
 import { layOutTable } from '../../core/text/table.ts';
 import { visibleBlock, visibleLine } from '../../core/text/untrusted.ts';
 import { splitAtBreaks } from '../../messages/command-prefix.ts';
@@ -20,6 +28,14 @@ interface MessageSources {
   readonly root: string;
 }
 
+/** A step may leave its command to a button, and a pager has none. */
+function withCommandOfStep(line: CardText): CardText {
+  const named = cardTextParts(adviceOf(line)?.says ?? []).filter(isCommandPart);
+  const [first] = named;
+  if (!first?.isAside || named.some(({ says }) => says.includes('{root}'))) return line;
+  return cardText`${line}${BREAK}In chat: ${commandText(first.command, first.options, 'bare')}`;
+}
+
 /** Turns the card of an alert into what a service without cards and buttons is sent. */
 export function buildPagerMessage({ pager, incident, call, card, root }: MessageSources): PagerMessage {
   const { id, severity, cluster, openedAt } = incident;
@@ -27,7 +43,9 @@ export function buildPagerMessage({ pager, incident, call, card, root }: Message
   const code = [...new Set([...(card.code ?? []), ...rootLinesOfStep(details)])];
   const splitLines = (text: string) => visibleBlock(text).split('\n');
   const blocks = table ? [...code, layOutTable(table).join('\n')] : code;
-  const shown = lines.map((line) => splitLines(withRoot(splitAtBreaks(line).map(cardTextAsString).join('\n'), root)));
+  const shown = lines
+    .map(withCommandOfStep)
+    .map((line) => splitLines(withRoot(splitAtBreaks(line).map(cardTextAsString).join('\n'), root)));
   const step = lines.findIndex(adviceOf);
   // A phone shows the title alone, so that of a quiet message must not read like the alarm.
   let title = call.state === 'acknowledged' ? `Acknowledged: ${card.title}` : card.title;

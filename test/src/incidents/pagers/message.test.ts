@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { adviceLines } from '../../../../src/core/alerts/advice.ts';
 import { adviceToGoOnAlone } from '../../../../src/core/cluster/regain-quorum.ts';
+import { recoverOrRejoin } from '../../../../src/incidents/failover/lost-changes.ts';
 import { buildPagerMessage } from '../../../../src/incidents/pagers/message.ts';
 import { fitMessage } from '../../../../src/incidents/pagers/services/text.ts';
 import { drawnCard } from '../../../support/fakes/wording.ts';
@@ -26,4 +27,12 @@ test('each step keeps its own line, and none is cut for the lines above it', () 
     expect.stringMatching(/^A reboot/),
   ]);
   expect(page.footer).toMatch(/more lines/);
+});
+
+test('a step whose command is only on a button gets that command', () => {
+  const says = recoverOrRejoin('ovh2', [{ vmid: 104, name: 'db' }], 'ovh2 may be started.');
+  const card = { title: 'Failover', tone: 'bad', lines: adviceLines({ id: 'may-rejoin', says, needs: [] }) } as const;
+  const call = { state: 'alerting', round: 0, count: 1 } as const;
+  const page = buildPagerMessage({ pager: 'phone', incident: of(news({})), call, card, root: '/pve ' });
+  expect([page.lines[1], page.stepIndices]).toEqual(['In chat: /pve recover ovh2', [0, 1]]);
 });
