@@ -30,9 +30,9 @@ interface MessageSources {
 
 /** A step may leave its command to a button, and a pager has none. */
 function withCommandOfStep(line: CardText): CardText {
-  const named = cardTextParts(adviceOf(line)?.says ?? []).filter(isCommandPart);
-  const [first] = named;
-  if (!first?.isAside || named.some(({ says }) => says.includes('{root}'))) return line;
+  const [first, ...others] = cardTextParts(adviceOf(line)?.says ?? []).filter(isCommandPart);
+  // Such words are tied to a command, and do not show it.
+  if (!first?.isAside || others.length > 0) return line;
   return cardText`${line}${BREAK}In chat: ${commandText(first.command, first.options, 'bare')}`;
 }
 
