@@ -24,10 +24,11 @@ export function describeSpare({ cluster, copies, stuck }: SpareForecast): string
 export const stuckOnSpareLines = ({ cluster, stuck = [] }: SpareForecast): readonly string[] =>
   stuck.map(({ guest, why }) => `${guestLabel(guest)} would not come back on ${cluster}: ${why}.`);
 
-function copyLines({ copies = [] }: SpareForecast): readonly string[] {
+function copyLines({ copies = [], stuck = [] }: SpareForecast): readonly string[] {
   const namesOf = (some: readonly CopyOnSpare[]) => briefList(some.map(({ guest }) => guest));
-  const standbys = copies.filter(({ way }) => 'standbyOn' in way);
-  const others = copies.filter((one) => !standbys.includes(one));
+  const isStuck = (vmid: number) => stuck.some(({ guest }) => guest.vmid === vmid);
+  const standbys = copies.filter(({ guest, way }) => 'standbyOn' in way && !isStuck(guest.vmid));
+  const others = copies.filter(({ way }) => !('standbyOn' in way));
   const places = listFirstNames([...new Set(others.map(({ place }) => place))], 3);
   return [
     ...(standbys.length > 0

@@ -3,6 +3,14 @@ import { spareCardLines, sparesSection } from '../../../../handlers/recovery/pag
 
 const WIKI = { guest: { vmid: 101, type: 'lxc', name: 'wiki' } as never, why: 'no bridge' };
 
+test('the recovery plan does not say that a standby starts which is stuck', () => {
+  const copy = { ...WIKI, place: 'tank on virt2', at: 0, way: { standbyOn: 'virt2', datasets: [] } };
+  const linesWith = (stuck: (typeof WIKI)[]) =>
+    spareCardLines({ cluster: 'prod', spares: [{ cluster: 'spare', stuck, copies: [copy] }] }).join();
+  expect(linesWith([])).toContain('start from their standbys');
+  expect(linesWith([WIKI])).not.toContain('start from their standbys');
+});
+
 test.each([
   ['promises nothing if it was not checked', {}, /was not checked\.$/],
   ['promises all guests if none is stuck', { stuck: [] }, /with one approval\.$/],
