@@ -3,11 +3,15 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { Fact } from '../../src/core/chat/card.ts';
 import { unlessFailed } from '../../src/core/failure.ts';
-import { isAttachedDisk } from '../../src/core/pve/volumes.ts';
-import { linesToStopSender } from '../../src/core/recovery/sender-lines.ts';
-import { listStandbyConfigs, type StandbyConfig } from '../../src/core/recovery/sent-copy.ts';
-import { isSameNode } from '../../src/core/systems/zfs-copies.ts';
+import { listTargets } from '../../src/core/recovery/sent-copy.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
+import {
+  listSenderTargets,
+  type SenderTarget,
+  senderDanger,
+  senderLinesFact,
+  targetsUsedBy,
+} from '../guest/sender-targets.ts';
 import { makesHaStart } from './changes/ha-state.ts';
 
 /** A standby runs on the target of the job that sends its disks, whichever command starts it. */
@@ -21,21 +25,21 @@ export const senderReturnsCheck = defineCheck({
     if (own.length === 0) return {};
     // The guests of one request share one block of lines.
     const all = context.joint ? await findStarting(await context.joint.changes, context) : standbys;
-    const ofJob = Map.groupBy(all, ({ node, home = '' }) => `${node} ${home}`);
+    const ofJob = Map.groupBy(
+      all.flatMap(({ targets }) => targets),
+      ({ node, home = '' }) => `${node} ${home}`,
+    );
     return {
-      risks: own.map(({ node, vmid }) => ({
-        code: 'sender-returns',
-        vmid,
-        says: `Stop the sender first, whether it pushes or pulls: its next run discards all that is written on ${node}. Details has root’s lines.`,
-      })),
+      risks: own.map(({ node, vmid }) => senderDanger(vmid, node)),
       observations: [...ofJob.values()].map(linesFact),
     };
   },
 });
 
-interface StartingStandby extends StandbyConfig {
-  /** The node that has sent it. It is undefined if the asker may not see that cluster. */
-  readonly home: string | undefined;
+interface StartingStandby {
+  readonly vmid: number;
+  readonly node: string;
+  readonly targets: readonly SenderTarget[];
 }
 
 function isStart(change: PlanChange): boolean {
@@ -49,30 +53,28 @@ async function findStarting(
   changes: readonly PlanChange[],
   context: CheckContext,
 ): Promise<readonly StartingStandby[]> {
-  const { clusters, everything } = context;
-  const known = ((await everything.foreignCopies?.()) ?? []).flatMap(({ cluster, report }) => {
-    const isVisible = clusters.some(({ name }) => name === cluster);
-    return listStandbyConfigs(report).map((one) => ({ ...one, home: isVisible ? one.original.node : undefined }));
-  });
-  const starting = known.filter(({ vmid }) => {
+  const { everything } = context;
+  const reports = (await everything.foreignCopies?.()) ?? [];
+  if (!reports.some(({ report }) => listTargets(report).some(({ copy }) => copy.host in report.outside))) return [];
+  const starting = (await everything.guests()).filter(({ vmid }) => {
     const own = changes.filter((change) => vmidOf(change) === vmid);
     return own.some(isStart) && !own.some(({ kind }) => ['create', 'replace', 'stop'].includes(kind));
   });
-  const found = await mapWithLimit(starting, async (standby) => {
-    const guest = (await everything.guests()).find(({ vmid }) => vmid === standby.vmid);
-    if (!guest || !isSameNode(standby, { cluster: everything.name, node: guest.node })) return [];
-    // The config may have changed since monitoring read the copies. If it cannot be read, those count.
+  const found = await mapWithLimit(starting, async (guest) => {
+    const { node, vmid } = guest;
+    const onNode = await listSenderTargets(node, context);
+    if (onNode.length === 0) return [];
     const detail = await unlessFailed(() => everything.guestDetail(guest));
-    const disks = standby.disks.filter(
-      ({ source }) => detail?.volumes.some((disk) => isAttachedDisk(disk) && disk.volid === source) ?? true,
-    );
-    return disks.length > 0 ? [{ ...standby, node: guest.node, disks }] : [];
+    // If its config cannot be read, what monitoring has seen of it counts.
+    const targets = detail
+      ? await targetsUsedBy(detail, onNode, context)
+      : onNode.filter(({ copy }) => copy.usedBy?.some((user) => user.vmid === vmid));
+    return targets.length > 0 ? [{ vmid, node, targets }] : [];
   });
   return found.flat();
 }
 
-function linesFact(standbys: readonly StartingStandby[]): Fact {
-  const datasets = new Set(standbys.flatMap(({ disks }) => disks.map(({ dataset }) => dataset)));
-  const value = linesToStopSender(standbys[0]?.home, [...datasets]).join('\n');
-  return { label: `To stop the sender, as root on ${standbys[0]?.node ?? ''}`, value, isShell: true };
+function linesFact(targets: readonly SenderTarget[]): Fact {
+  const datasets = targets.map(({ copy }) => copy.dataset);
+  return senderLinesFact(targets[0]?.node ?? '', targets[0]?.home, datasets);
 }

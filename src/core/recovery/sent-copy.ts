@@ -1,7 +1,10 @@
 import { MINUTE } from '../basics/time-units.ts';
+import type { GuestDetail, Volume } from '../cluster/guests.ts';
+import { isAttachedDisk } from '../pve/volumes.ts';
 import {
   type CopiedDisk,
   type DiskCopy,
+  type FormerCopy,
   type NodeOfCluster,
   nodeOfCopyHost,
   type ZfsCopyReport,
@@ -45,6 +48,12 @@ export function findSentCopy(
 export const isCopiedAfter = (disks: readonly CopiedDisk[], at: number): boolean =>
   disks.some(({ copies }) => copies.some((copy) => copy.at > at));
 
+/** The same for a last run of the job that nothing proves. */
+export const mayBeCopiedAfter = (disks: readonly CopiedDisk[], at: number): boolean =>
+  disks.some(({ copies }) => copies.some((copy) => latestTimeOf(copy) > at));
+
+export const latestTimeOf = ({ at, mayBeAt = at }: DiskCopy): number => Math.max(at, mayBeAt);
+
 const parentOf = (dataset: string): string => dataset.replace(/\/[^/]*$/, '');
 
 /** Gives `tank/copies on beech`. Guests that one job sends share these words. */
@@ -66,17 +75,41 @@ export interface StandbyConfig extends NodeOfCluster {
 
 /** Lists every config that names a copy, also of only one disk: the sender overwrites that all the same. */
 export function listStandbyConfigs(seen: ZfsCopyReport): readonly StandbyConfig[] {
-  return Object.entries(seen.guests).flatMap(([number, { node, disks }]) => {
-    const uses = disks.flatMap(({ copies }) =>
-      copies.flatMap((copy) => copy.usedBy?.map((user) => ({ copy, user })) ?? []),
-    );
-    return [...Map.groupBy(uses, ({ copy, user }) => `${copy.host} ${user.vmid}`).values()].map((own) => ({
-      // A group has at least one entry.
-      ...nodeOfCopyHost(own[0]!.copy.host, seen),
-      vmid: own[0]!.user.vmid,
-      original: { vmid: Number(number), node },
-      disks: own.map(({ copy: { at, dataset }, user: { source } }) => ({ source, dataset, at })),
-      sentAt: Math.max(...own.map(({ copy }) => copy.snapshotAt ?? copy.at)),
-    }));
-  });
+  const uses = listTargets(seen).flatMap((target) => target.copy.usedBy?.map((user) => ({ ...target, user })) ?? []);
+  const byConfig = Map.groupBy(uses, ({ copy, original, user }) => `${original.vmid} ${copy.host} ${user.vmid}`);
+  return [...byConfig.values()].map((own) => ({
+    // A group has at least one entry.
+    ...nodeOfCopyHost(own[0]!.copy.host, seen),
+    vmid: own[0]!.user.vmid,
+    original: own[0]!.original,
+    disks: own.map(({ copy: { at, dataset }, user: { source } }) => ({ source, dataset, at })),
+    sentAt: Math.max(...own.map(({ copy }) => copy.snapshotAt ?? copy.at)),
+  }));
+}
+
+/** Every data set that a job may write to. */
+export function listTargets({ formerCopies = [], guests }: ZfsCopyReport): readonly FormerCopy[] {
+  const present = Object.entries(guests).flatMap(([vmid, { node, disks }]) =>
+    disks.flatMap(({ copies }) => copies.map((copy) => ({ original: { vmid: Number(vmid), node }, copy }))),
+  );
+  return [...present, ...formerCopies];
+}
+
+/** `pools` has the data set of each ZFS storage. */
+export function datasetOfDisk({ storage = '', volid }: Volume, pools: ReadonlyMap<string, string> | undefined) {
+  const parent = pools?.get(storage);
+  return parent === undefined ? undefined : `${parent}/${volid.replace(/.*[:/]/, '')}`;
+}
+
+/**
+ * The disks of a guest that are this copy, which is on its node. Its config may have changed since monitoring read it,
+ * and root may have written it only a minute ago.
+ */
+export function disksOnCopy(
+  { vmid, volumes }: Pick<GuestDetail, 'vmid' | 'volumes'>,
+  { dataset, usedBy = [] }: Pick<DiskCopy, 'dataset' | 'usedBy'>,
+  pools: ReadonlyMap<string, string> | undefined,
+): readonly Volume[] {
+  const isNamed = ({ volid }: Volume) => usedBy.some((user) => user.vmid === vmid && user.source === volid);
+  return volumes.filter(isAttachedDisk).filter((disk) => isNamed(disk) || datasetOfDisk(disk, pools) === dataset);
 }

@@ -17,6 +17,8 @@ export interface DiskCopy {
   readonly unknown?: string;
   /** The time of its newest shared snapshot, where nothing was written between that and `at`. */
   readonly snapshotAt?: number | undefined;
+  /** It has a snapshot of this time, which came too late to be compared with the disk. It may have that data. */
+  readonly mayBeAt?: number | undefined;
   /** On a machine outside the cluster, the configs that name it. Such a guest is a standby. */
   readonly usedBy?: readonly CopyUser[] | undefined;
 }
@@ -47,11 +49,19 @@ export interface CopiedDisk {
   readonly copies: readonly DiskCopy[];
 }
 
+/** The disk has left its guest, or the guest its cluster. A job names data sets, and so it may go on sending. */
+export interface FormerCopy {
+  readonly original: GuestOnNode;
+  readonly copy: Pick<DiskCopy, 'host' | 'dataset' | 'at' | 'snapshotAt' | 'usedBy'>;
+}
+
 export interface ZfsCopyReport {
   /**
    * The key is the vmid. A guest is left out if it has no snapshots and no disk that Proxmox's replication would skip.
    */
   readonly guests: Readonly<Record<number, { readonly node: string; readonly disks: readonly CopiedDisk[] }>>;
+  /** Those on machines outside the cluster. No guest comes back from them. */
+  readonly formerCopies?: readonly FormerCopy[] | undefined;
   /** For each node that does not report all guests, the ranges of vmids that it does report. */
   readonly only: Readonly<Record<string, readonly (readonly [number, number])[]>>;
   /** These machines could not be read, and may hold copies that were never seen. */
@@ -87,7 +97,7 @@ export const findZfsCopyReport = (
   reports: readonly { readonly copies?: ZfsCopyReport }[] = [],
 ): ZfsCopyReport | undefined => reports.find(({ copies }) => copies)?.copies;
 
-interface GuestOnNode {
+export interface GuestOnNode {
   readonly vmid: number;
   readonly node: string;
 }

@@ -77,7 +77,8 @@ export class StandbyPoller {
       return guest && at > (guest.restoredAt ?? since) && guest.runs.some(({ seenAt }) => seenAt > at);
     });
     for (const { at, vmid } of started) await this.#tell(cluster, TWINS_ENDPOINT, { step: 'took-over', vmid, at });
-    return started.map(({ vmid, volumes }) => ({ vmid, volumes, sentAt: 0 }));
+    // Whatever was known or marked as done before this start no longer holds.
+    return started.map(({ at, vmid, volumes }) => ({ vmid, volumes, sentAt: at }));
   }
 
   async #readRecords(cluster: string) {

@@ -12,6 +12,7 @@ const withRoot = (name: string) =>
   guest(vmid, { node: 'ovh2', status: 'stopped', volumes: parseGuestSetup({ rootfs: `local-zfs:${name}` }).volumes });
 const standby = all(withRoot('subvol-103-disk-0'), world({ foreignCopies: standbyReport(vmid, 'ovh2') }));
 const seesHome = answering({ foreignCopies: async () => [{ cluster: 'off', report: standbyReport(vmid, 'ovh2') }] });
+const pool = (dataset: string) => answering({ zfsPools: async () => new Map([['local-zfs', dataset]]) });
 const starts = plan({ steps: [startStep({ vmid, type: 'lxc', name: 'wiki', node: 'ovh2' })] });
 const found = (...words: string[]) => [
   risk('sender-returns', vmid, 'Stop the sender first', 'ovh2'),
@@ -24,6 +25,8 @@ test.each<Row>([
   ['they do not name a host that the asker may not see', start(), found('If the other host pushes'), standby],
   ['a config that names a clone by now is no standby', start(), NOTHING, standby, withRoot('subvol-103-disk-100')],
   ['nor is one on another node than the copy', start(), NOTHING, standby, guest(vmid, { node: 'ovh3' })],
-  ['nor one that no copy is known to be used by', start(), NOTHING, standby, world({ foreignCopies: standbyReport(vmid, 'ovh2', { usedBy: [] }) })],
+  ['nor one that no copy is known to be used by', start(), NOTHING, standby, world({ foreignCopies: standbyReport(vmid, 'ovh2', { usedBy: [], dataset: 'tank/subvol-103-disk-0' }) })],
+  ['a config that root has written since monitoring looked is one, by the data set of its storage', start(), found(), standby, world({ foreignCopies: standbyReport(vmid, 'ovh2', { usedBy: undefined }) }), pool('rpool/data')],
+  ['a disk of that name in another data set is none', start(), NOTHING, standby, world({ foreignCopies: standbyReport(vmid, 'ovh2', { usedBy: undefined }) }), pool('tank')],
   ['a site with one cluster has no standbys', start(), NOTHING, standby, answering({ foreignCopies: undefined })],
 ])('%s', (_, ...row) => expectFindings(senderReturnsCheck, ...row, starts));

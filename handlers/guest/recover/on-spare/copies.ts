@@ -1,6 +1,7 @@
 import type { ClusterReader, Guest, GuestDetail, Volume } from '../../../../src/core/cluster/cluster.ts';
+import { unlessFailed } from '../../../../src/core/failure.ts';
 import { isAttachedDisk } from '../../../../src/core/pve/volumes.ts';
-import { findSentCopy, type SentCopy } from '../../../../src/core/recovery/sent-copy.ts';
+import { disksOnCopy, findSentCopy, type SentCopy } from '../../../../src/core/recovery/sent-copy.ts';
 import {
   type CopiedDisk,
   copiedDisks,
@@ -23,6 +24,8 @@ export interface SpareCopies {
   /** The spare's node that a copy host is. */
   readonly nodeOf: (host: string) => string | undefined;
   readonly addressOf: (host: string) => string;
+  /** The disks of a guest on the spare that are this copy. */
+  readonly disksOn: (guest: GuestDetail, copy: DiskCopy) => readonly Volume[];
 }
 
 export interface Standby {
@@ -46,12 +49,17 @@ export async function readSpareCopies(
   }));
   const hosts = Object.keys(outside).filter(nodeOf);
   const [anywhere, onSpare] = [findSentCopy(disks), findSentCopy(disks, ({ host }) => hosts.includes(host))];
+  const isOnSpare = disks.some(({ copies }) => copies.some(({ host }) => hosts.includes(host)));
+  const pools = isOnSpare ? await unlessFailed(() => reader.zfsPools()) : undefined;
+  const disksOn: SpareCopies['disksOn'] = (one, copy) =>
+    nodeOf(copy.host) === one.node ? disksOnCopy(one, copy, pools) : [];
   return {
     disks,
+    disksOn,
     // A guest without snapshots is not among the disks, and nothing can have sent it.
     areSeen: wereCopiesSearched(guest, seen) && (disks.length === 0 || hosts.length > 0),
     newest: onSpare && onSpare.at >= (anywhere?.at ?? 0) ? onSpare : anywhere,
-    standby: onSpare && (await readStandby(guest, disks, nodeOf, reader)),
+    standby: onSpare && (await readStandby(guest, disks, disksOn, reader)),
     nodeOf,
     addressOf: (host) => outside[host] ?? host,
   };
@@ -61,7 +69,7 @@ export async function readSpareCopies(
 async function readStandby(
   { type, vmid }: Guest,
   disks: readonly CopiedDisk[],
-  nodeOf: SpareCopies['nodeOf'],
+  disksOn: SpareCopies['disksOn'],
   reader: ClusterReader,
 ): Promise<Standby | undefined> {
   const listed = (await reader.guests()).find(
@@ -69,9 +77,7 @@ async function readStandby(
   );
   if (!listed) return undefined;
   const detail = await reader.guestDetail(listed);
-  const copy = findSentCopy(disks, (one, { key }) =>
-    volumesOnCopy(detail, one, nodeOf).some((volume) => volume.key === key),
-  );
+  const copy = findSentCopy(disks, (one, { key }) => disksOn(detail, one).some((volume) => volume.key === key));
   if (!copy) return undefined;
   const others = detail.volumes.filter(
     (one) => one.storage && isAttachedDisk(one) && !disks.some(({ key }) => key === one.key),
@@ -79,13 +85,4 @@ async function readStandby(
   const storages = others.length > 0 ? await reader.storages(detail.node) : [];
   const isShared = ({ storage }: Volume) => storages.some(({ id, shared }) => shared && id === storage);
   return others.every(isShared) ? { detail, copy } : undefined;
-}
-
-/** The disks of a guest on the spare that are this copy. Its config may have changed since monitoring read it. */
-export function volumesOnCopy(guest: GuestDetail, { host, usedBy = [] }: DiskCopy, nodeOf: SpareCopies['nodeOf']) {
-  if (nodeOf(host) !== guest.node) return [];
-  return guest.volumes.filter(
-    (volume) =>
-      isAttachedDisk(volume) && usedBy.some(({ source, vmid }) => vmid === guest.vmid && source === volume.volid),
-  );
 }

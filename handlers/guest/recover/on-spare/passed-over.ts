@@ -4,13 +4,20 @@ import type { PlanContext } from '../../../../src/core/commands/command.ts';
 import { throwRefusal } from '../../../../src/core/failure.ts';
 import { GUEST_NOUN } from '../../../../src/core/pve/type-words.ts';
 import { isNewerThanBackups } from '../../../../src/core/recovery/judge-comeback.ts';
-import { describePlaceOfCopy, isCopiedAfter, type SentCopy } from '../../../../src/core/recovery/sent-copy.ts';
-import { cardText, commandText } from '../../../../src/core/text/card-text.ts';
-import { formatDayNear } from '../../../../src/core/text/format.ts';
+import {
+  describePlaceOfCopy,
+  findSentCopy,
+  isCopiedAfter,
+  latestTimeOf,
+  mayBeCopiedAfter,
+  type SentCopy,
+} from '../../../../src/core/recovery/sent-copy.ts';
+import { cardText, cardTextAsString, commandText } from '../../../../src/core/text/card-text.ts';
+import { formatDayNear, listFirstNames } from '../../../../src/core/text/format.ts';
 import { BEFORE_CLONING } from '../zfs-copies/clone-lines.ts';
 import { NO_NEWER_COPY, reportNewerCopy, SOME_DISKS_ARE_NEWER, type WayFromCopy } from '../zfs-copies/newer-copy.ts';
 import { readWayFromCopy, type SpareClone } from './clone.ts';
-import { volumesOnCopy } from './copies.ts';
+import type { SpareCopies } from './copies.ts';
 import type { SpareIntent } from './intent.ts';
 import type { SpareProspect } from './prospect.ts';
 import type { SpareWay } from './way.ts';
@@ -52,24 +59,55 @@ async function findWay(
 export async function compareBackupWithCopies(guest: Guest, way: FromBackup, context: Context) {
   const { copies, newer, prospect } = way;
   if (newer) return reportNewerCopy(guest, newer, await findWay(guest, newer, way, context), context);
-  return isCopiedAfter(copies.disks, prospect.backup.at) ? SOME_DISKS_ARE_NEWER : NO_NEWER_COPY;
+  if (isCopiedAfter(copies.disks, prospect.backup.at)) return SOME_DISKS_ARE_NEWER;
+  return mayBeCopiedAfter(copies.disks, prospect.backup.at) ? COPY_MAY_BE_NEWER : NO_NEWER_COPY;
 }
+
+const COPY_MAY_BE_NEWER: typeof NO_NEWER_COPY = {
+  ...NO_NEWER_COPY,
+  risks: [
+    {
+      code: 'newer-copy',
+      says: 'Its ZFS copy may be newer than the backup, and is kept. Its last snapshot came too late to be compared with the lost host’s.',
+    },
+  ],
+};
 
 /** The time of the oldest data that a twin's disks have beyond the backup. It is undefined for an older twin. */
 export function newerDataOf(twin: GuestDetail, { copies, prospect }: FromBackup): number | undefined {
-  const own = copies.disks
-    .flatMap((disk) => disk.copies)
-    .filter((copy) => volumesOnCopy(twin, copy, copies.nodeOf).length > 0);
-  const times = own.map(({ at }) => at).filter((at) => isNewerThanBackups(at, [prospect.backup]));
+  const own = copies.disks.flatMap((disk) => disk.copies).filter((copy) => copies.disksOn(twin, copy).length > 0);
+  const times = own.flatMap(
+    (copy) => [copy.at, latestTimeOf(copy)].find((at) => isNewerThanBackups(at, [prospect.backup])) ?? [],
+  );
   return times.length > 0 ? Math.min(...times) : undefined;
 }
 
 const describeCopy = (copy: SentCopy, { clock, zone }: Context): string =>
   `ZFS copy of ${formatDayNear(toMs(copy.at), clock.now(), zone)} in ${describePlaceOfCopy(copy)}`;
 
+/** Such a copy does not count, since another disk has none as new. Root's restore would still pass over its data. */
+function describePartialCopy({ disks }: SpareCopies, after: number, context: Context): string | undefined {
+  const newer = disks.filter((disk) => isCopiedAfter([disk], after));
+  const copy = findSentCopy(newer, ({ at }) => at > after);
+  const others = disks.filter((disk) => !newer.includes(disk)).map(({ key }) => key);
+  return copy && `Apart from ${listFirstNames(others, 3)}, it has a ${describeCopy(copy, context)}`;
+}
+
+const startCommand = ({ type, vmid }: Guest, { reader }: Context) =>
+  commandText(`${GUEST_NOUN[type]} start`, { vmid, cluster: reader.name });
+
+function leftOutWithPartialCopy(guest: Guest, way: FromBackup, context: Context) {
+  const { backup, twin } = way.prospect;
+  const has = describePartialCopy(way.copies, backup.at, context);
+  if (!has) return undefined;
+  const start = `. To start its standby with the disks that it has: ${cardTextAsString(startCommand(guest, context))}`;
+  const isStandby = twin && newerDataOf(twin, way) !== undefined;
+  return { why: `${has}, which is newer than its backup${isStandby ? start : ''}`, rootLines: undefined };
+}
+
 /** Root has to act anyway, and so gets the lines for the newer data. */
 export async function leftOutWithCopy(guest: Guest, way: FromBackup, context: Context) {
-  if (!way.newer) return undefined;
+  if (!way.newer) return leftOutWithPartialCopy(guest, way, context);
   const found = await findWay(guest, way.newer, way, context);
   const why = `It has a newer ${describeCopy(way.newer, context)}`;
   if ('why' in found) return { why: `${why}. ${found.why.slice(0, -1)}`, rootLines: undefined };
@@ -82,11 +120,15 @@ export function refuseWithoutBackup(
   context: Context,
 ): never {
   const { copies, error, newer } = way;
-  if (!newer) throw error;
   const { kind, next, why } = error.failure;
+  if (!newer) {
+    const partly = describePartialCopy(copies, 0, context);
+    if (!partly) throw error;
+    return throwRefusal(kind, { why: cardText`${why}. ${partly}, which only root can use`, next }, error);
+  }
   const has = `It has a ${describeCopy(newer, context)}`;
   if (copies.standby) {
-    const start = commandText(`${GUEST_NOUN[guest.type]} start`, { vmid: guest.vmid, cluster: context.reader.name });
+    const start = startCommand(guest, context);
     return throwRefusal(
       kind,
       { why: cardText`${why}. ${has}, and a standby`, next: cardText`to start that all the same: ${start}` },

@@ -4,13 +4,12 @@ import type { Guest } from '../../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../../src/core/commands/command.ts';
 import { throwRefusal } from '../../../../src/core/failure.ts';
 import { startStep } from '../../../../src/core/operations/guest/power.ts';
-import { recordStep } from '../../../../src/core/operations/record.ts';
 import type { PlanDanger, PlannedStep } from '../../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../../src/core/pve/guest-label.ts';
-import { STARTED_STANDBY_RECORDS, type StartedStandby } from '../../../../src/core/store/started-standbys.ts';
 import { guestTarget } from '../../../cards/change-cards.ts';
 import { describeBackupAge } from '../plan-restore.ts';
 import { placeRestore } from '../restore-place.ts';
+import { takeoverStep } from '../zfs-copies/kept-standby.ts';
 import { NO_NEWER_COPY, only, reportNewerCopy, UNEVEN_DISKS } from '../zfs-copies/newer-copy.ts';
 import { isStandby, type SpareIntent, type StandbyIntent } from './intent.ts';
 import { dangersOnSpare, firewallFacts, readSurroundings } from './protection.ts';
@@ -106,11 +105,9 @@ function stepsToStart(
   const volumes = detail.volumes
     .filter(({ key }) => copy.disks.some(({ disk }) => disk.key === key))
     .map(({ volid }) => volid);
-  // The time of the outage makes the record differ from that of an earlier one, so that it is written again.
-  const value = { cluster: reader.name, vmid, volumes, lastSeenAt } satisfies StartedStandby;
-  const write = { shelf: STARTED_STANDBY_RECORDS, key: `${reader.name}/${vmid}`, value };
   return [
-    recordStep(write, null, { name: 'takeover', says: `Recording that ${guestLabel(detail)} takes over` }),
+    // The time of the outage makes the record differ from that of an earlier one, so that it is written again.
+    takeoverStep(detail, { cluster: reader.name, vmid, volumes, lastSeenAt }),
     { ...startStep(detail), probe: { kind: 'guest-running', node, type, vmid, want: true, lostIn: lost } },
   ];
 }

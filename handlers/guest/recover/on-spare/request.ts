@@ -3,7 +3,7 @@ import type { Guest } from '../../../../src/core/cluster/cluster.ts';
 import type { VisibleLastSeen } from '../../../../src/core/cluster/last-seen.ts';
 import type { PlanContext } from '../../../../src/core/commands/command.ts';
 import { GUEST_NOUN } from '../../../../src/core/pve/type-words.ts';
-import { isCopiedAfter } from '../../../../src/core/recovery/sent-copy.ts';
+import { mayBeCopiedAfter } from '../../../../src/core/recovery/sent-copy.ts';
 import type { SpareCopies } from './copies.ts';
 import type { SpareIntent } from './intent.ts';
 
@@ -25,7 +25,7 @@ export function outageIntent(
   at: number,
   { asker, previous }: PlanContext<SpareIntent>,
 ) {
-  const isCopied = previous ? previous.intent.isCopied : !copies.areSeen || isCopiedAfter(copies.disks, at);
+  const isCopied = previous ? previous.intent.isCopied : !copies.areSeen || mayBeCopiedAfter(copies.disks, at);
   return {
     lost: { cluster: lost.name, nodes: lost.nodes.map(({ name }) => name).sort() },
     home: atHome.node,

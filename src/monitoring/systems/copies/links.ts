@@ -1,6 +1,13 @@
 import { DAY, MINUTE } from '../../../core/basics/time-units.ts';
+import type { SystemContext } from '../../detection/system.ts';
 import type { SnapshotStamp } from './answer.ts';
-import type { CopiesMemory, CopyLink, HeldDataset, TrackedDisk } from './memory.ts';
+import {
+  type CopiesMemory,
+  type CopyLink,
+  type HeldDataset,
+  isHostOutsideCluster,
+  type TrackedDisk,
+} from './memory.ts';
 import { estimateRenewal, RENEWAL_GAPS_KEPT, renewalPauseOf } from './rhythm.ts';
 
 /** Works out which data set is a copy of which disk: they share a snapshot, whose guid `zfs send` carries along. */
@@ -15,7 +22,8 @@ interface HeldSnapshot {
 const ROUND = 5 * MINUTE;
 
 /** Compares the answers that came since it was last called. */
-export function updateCopyLinks(memory: CopiesMemory, at: number): void {
+export function updateCopyLinks(memory: CopiesMemory, context: SystemContext): void {
+  const { at } = context;
   const byGuid = memory.isFresh ? indexByGuid(memory) : undefined;
   delete memory.isFresh;
   for (const { node, disks } of Object.values(memory.guests))
@@ -24,6 +32,26 @@ export function updateCopyLinks(memory: CopiesMemory, at: number): void {
       delete disk.isUnproven;
       if (at - disk.seenAt > ROUND) delete disk.older;
     }
+  if (byGuid) noteCopiesOutside(memory, context);
+}
+
+function noteCopiesOutside({ guests, hosts }: CopiesMemory, context: SystemContext): void {
+  for (const [vmid, { node, disks }] of Object.entries(guests))
+    for (const disk of disks)
+      disk.links = disk.links.map((link) => {
+        const held = hosts[link.host]?.good?.facts.datasets[link.dataset];
+        if (!held || !isHostOutsideCluster(link.host, context)) return link;
+        held.copyOf = { vmid: Number(vmid), node, at: link.shared.at };
+        return { ...link, mayBeAt: findLastRun(link, disk, held, context) };
+      });
+}
+
+/** A host that dies between a run of the job and the next round never shows the snapshot of that run. */
+function findLastRun(link: CopyLink, { seenAt }: TrackedDisk, held: HeldDataset, { world }: SystemContext) {
+  const nextRound = seenAt + world.limits.pace.health + ROUND;
+  const times = [link.mayBeAt ?? 0, ...held.snapshots.map(({ at }) => at)];
+  const unseen = times.filter((at) => at > Math.max(seenAt, link.shared.at) && at <= nextRound);
+  return unseen.length > 0 ? Math.min(...unseen) : undefined;
 }
 
 function indexByGuid({ hosts }: CopiesMemory): ReadonlyMap<string, readonly HeldSnapshot[]> {

@@ -3,6 +3,7 @@ import { planBackToKeptDisks } from '../../../../handlers/guest/recover/back-to-
 import { Failed, plainFailure } from '../../../../src/core/failure.ts';
 import type { NodeReader } from '../../../../src/core/node-program/nodes.ts';
 import { parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
+import { standbyReport } from '../../../support/commands/fake-copies.ts';
 import {
   answering,
   around,
@@ -15,6 +16,7 @@ import {
   scenarioWith,
   ssh,
   underHa,
+  world,
 } from '../../../support/commands/scenario.ts';
 import { keeping, OLD_DISK, setAside } from '../../../support/commands/set-aside.ts';
 
@@ -42,6 +44,20 @@ test('replication is paused and the present disks are recorded before the swap',
   const names = ['pause-103-0', 'shutdown', 'hold', 'contents', 'swap', 'keep', 'forget', 'start'];
   expect(steps.map(({ name }) => name).filter((name) => name !== 'pause-103-1')).toEqual(names);
   expect(steps.find(({ name }) => name === 'contents')?.call).toMatchObject({ value: { since: 5 } });
+});
+
+const pools = answering({ zfsPools: async () => new Map([['local-zfs', 'rpool/data']]) });
+const dataset = OLD_DISK.replace('local-zfs:', 'rpool/data/');
+
+// biome-ignore format: this is a table
+test.each<[string, Given]>([
+  ['were recorded as a standby’s', around({ kept: keeping([setAside()], 0, { unsaved: [OLD_DISK], standbyAt: 7 }) })],
+  ['are known as the copy of another cluster’s guest', world({ foreignCopies: standbyReport(103, 'ovh2', { dataset, usedBy: undefined }) })],
+])('the sender has to be stopped before a guest goes back to disks that %s', async (_, given) => {
+  const { observations, risks, steps } = (await plan(pools, given))!;
+  expect(risks?.map(({ code }) => code)).toContain('sender-returns');
+  expect(observations.at(-1)?.value).toContain(`zfs hold against-sender ${dataset}@`);
+  expect(steps.slice(-2).map(({ name }) => name)).toEqual(['takeover', 'start']);
 });
 
 test('a disk that was added after the restore is recorded as an only copy, although backups include it', async () => {

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { Sender, type SenderSpec } from '../../../../../adapters/simulator/fleet/sender.ts';
 import { openShells } from '../../../../../adapters/simulator/shell/index.ts';
+import { sentVolumesOf } from '../../../../../adapters/simulator/systems/sent-snapshots.ts';
 import { labels } from '../../../../support/fakes/somebody.ts';
 import { HOST, openSpareWorld, type SpareWorld } from '../../../../support/fakes/spare-world.ts';
 
@@ -97,6 +98,14 @@ test('the backups can be chosen instead, and no card then offers to delete the s
   expect(channelOf(world)).toContain('The standby has newer data');
   expect(channelOf(world)).not.toMatch(/Delete old disks|pvesm free/);
   expect(await alertsOf(world, 'sender-may-return')).toEqual([]);
+
+  const back = await world.types('recover vmid:101 target:virt2 cluster:spare');
+  expect(back.text).toContain('its data until Tue 09:00');
+  expect(back.buttons).toContain('Confirm: sender is stopped');
+  await world.carriesOut(back);
+  await world.passes(3);
+  expect(world.readNote('spare', 101)).toBe('morning');
+  expect(await alertsOf(world, 'sender-may-return')).toHaveLength(1);
 });
 
 test('a plain start of a standby has the danger, and its reminder ends when the guest has left those disks', async () => {
@@ -115,6 +124,34 @@ test('a plain start of a standby has the danger, and its reminder ends when the 
   await world.carriesOut('shutdown 101 aside:yes cluster:spare');
   await world.passes(5);
   expect(await alertsOf(world, 'sender-may-return')).toEqual([]);
+});
+
+test('a standby whose original was set aside still has a sender, and asks for that until it has run', async () => {
+  const { world } = await siteWith({ standbys: [101] });
+  await world.carriesOut('shutdown 101 aside:yes cluster:prod');
+  await world.passes(30, 10);
+
+  const plan = await world.types('start 101 cluster:spare');
+  expect(plan.buttons).toContain('Confirm: sender is stopped');
+  await world.carriesOut(plan);
+  await world.passes(3);
+  expect(await alertsOf(world, 'sender-may-return')).toHaveLength(1);
+
+  await world.power('spare', 101, 'shutdown');
+  await world.passes(1);
+  expect((await world.types('start 101 cluster:spare')).buttons).toContain('Run it');
+});
+
+test('a run of the job just before the host dies is not denied, although the host never showed its snapshot', async () => {
+  const { world, sender } = await siteWith({ vmids: [101], standbys: [101] });
+  sender.run();
+  // As syncoid does by default.
+  for (const sent of sentVolumesOf(world.spare.world)) sent.snapshots = sent.snapshots.slice(0, 1);
+  await world.dies('prod', 8);
+
+  const { text } = await world.types(RECOVER);
+  expect(text).toContain('From a standby of Tue 09:00');
+  expect(text).not.toContain('Only virt1');
 });
 
 test('a newer copy without a config is named, with the lines for a clone', async () => {
