@@ -56,7 +56,7 @@ test.each<[string, Given]>([
 ])('the sender has to be stopped before a guest goes back to disks that %s', async (_, given) => {
   const { observations, risks, steps } = (await plan(pools, given))!;
   expect(risks?.map(({ code }) => code)).toContain('sender-returns');
-  expect(observations.at(-1)?.value).toContain(`zfs hold against-sender ${dataset}@`);
+  expect(observations?.at(-1)?.value).toContain(`zfs hold against-sender ${dataset}@`);
   expect(steps.slice(-2).map(({ name }) => name)).toEqual(['takeover', 'start']);
 });
 
