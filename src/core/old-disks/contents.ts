@@ -27,6 +27,10 @@ const keptContentsSchema = z.object({
   isNeverUsed: z.boolean().optional(),
   /** They are a standby's, and have the guest's data of this time, which is newer than the backup that was restored. */
   standbyAt: z.number().optional(),
+  /** They are a standby's, whose last copy is of this time, and no newer than the backup that was restored. */
+  olderStandbyAt: z.number().optional(),
+  /** They are a twin's, and a ZFS job may have written to them unseen. */
+  mayBeStandby: z.boolean().optional(),
   /** A ZFS copy has some of what came after `since`. */
   isCopied: z.boolean().optional(),
 });

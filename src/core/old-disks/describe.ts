@@ -57,6 +57,8 @@ function describeAlike(disks: readonly OldDisk[], sayTime: SayTime): CardText {
       return cardText`${names} ${is} the only copy of its data${toEnd}: no backup holds ${it}.`;
     case 'standby':
       return cardText`${names} of its standby ${has} its data of ${sayTime(holds.at)} or later, which the restored backup lacked.`;
+    case 'older-standby':
+      return cardText`${names} of its standby ${has} its data of ${sayTime(holds.at)}, which is no newer than the restored backup${excluded('and')}.`;
     case 'last-hours':
     case 'newest':
     case 'maybe-newest': {

@@ -1,5 +1,5 @@
 import type { ClusterReader, Guest } from '../cluster/cluster.ts';
-import type { ProxmoxTask } from '../cluster/tasks.ts';
+import { hasDestroyedGuest, type ProxmoxTask } from '../cluster/tasks.ts';
 import { unlessFailed } from '../failure.ts';
 import { taskSucceeded } from '../pve/upid.ts';
 import type { SetAside } from '../store/set-aside.ts';
@@ -29,19 +29,44 @@ export async function readGoneOn(
   return detail.status === 'stopped' || detail.lock ? byTasks : 'yes';
 }
 
-const hasDone = (work: 'start' | 'restore' | 'migrate') => (task: ProxmoxTask) =>
+const hasDone = (work: 'start' | 'shutdown' | 'stop' | 'restore' | 'migrate') => (task: ProxmoxTask) =>
   [`qm${work}`, `vz${work}`].includes(task.type) && taskSucceeded(task.exit ?? '');
+
+type Stay = Pick<SetAside, 'node' | 'until' | 'vmid'>;
+type TaskReader = Pick<ClusterReader, 'tasks' | 'taskWithLog'>;
+
+/** What the tasks of a node tell about the disks that a guest had there. */
+export interface PastOfDisks {
+  readonly neverRan: boolean;
+  /** When they were restored, or seen in use, in epoch seconds. It is undefined if the tasks cannot be read. */
+  readonly usedAt: readonly number[] | undefined;
+}
+
+export async function readPastOfDisks(stay: Stay, reader: TaskReader): Promise<PastOfDisks> {
+  const listed = await unlessFailed(() => reader.tasks(stay.node, { since: 0, vmid: stay.vmid }));
+  if (!listed) return { neverRan: false, usedAt: undefined };
+  const tasks = listed.tasks.filter(({ type }) => type !== 'vzdump').toSorted((a, b) => a.start - b.start);
+  return { neverRan: await isUnusedRestore(tasks, stay, reader), usedAt: listUses(tasks, stay) };
+}
+
+export const wasNeverUsed = async (stay: Stay, reader: TaskReader): Promise<boolean> =>
+  (await readPastOfDisks(stay, reader)).neverRan;
+
+/** The guest had other disks before it was last destroyed, and after the restore that has replaced these. */
+function listUses(tasks: readonly ProxmoxTask[], { until }: Stay): readonly number[] {
+  const replacedAt = tasks.find((task) => hasDone('restore')(task) && task.start > until)?.start ?? Infinity;
+  const earlier = tasks.filter(({ start }) => start < replacedAt);
+  return earlier
+    .slice(earlier.findLastIndex(hasDestroyedGuest) + 1)
+    .filter((task) => (['restore', 'start', 'shutdown', 'stop'] as const).some((work) => hasDone(work)(task)))
+    .map(({ start }) => start);
+}
 
 /**
  * Whether a restore has made the disks that a guest had on that node until then, and the guest has never run on them. Any
  * later task but a backup leaves a doubt, and so does a list that does not reach back to the restore.
  */
-export async function wasNeverUsed(
-  { node, until, vmid }: Pick<SetAside, 'node' | 'until' | 'vmid'>,
-  reader: Pick<ClusterReader, 'tasks' | 'taskWithLog'>,
-): Promise<boolean> {
-  const listed = (await unlessFailed(() => reader.tasks(node, { since: 0, vmid })))?.tasks ?? [];
-  const tasks = listed.filter(({ type }) => type !== 'vzdump').toSorted((a, b) => a.start - b.start);
+async function isUnusedRestore(tasks: readonly ProxmoxTask[], { until }: Stay, reader: TaskReader): Promise<boolean> {
   const restore = tasks.findLast((task) => hasDone('restore')(task) && task.start <= until);
   if (!restore) return false;
   const [next] = tasks.filter((task) => task !== restore && task.start >= restore.start);

@@ -16,6 +16,8 @@ export interface KeptDiskEvidence {
   readonly goneOn?: GoneOn | undefined;
   /** The tasks show that the guest never ran after the restore that made these disks. It may have attached others. */
   readonly neverRan?: boolean;
+  /** When the tasks show these disks restored or in use. It is undefined if they were not read. */
+  readonly usedAt?: readonly number[] | undefined;
 }
 
 /** No guest has the number in the disk's name, and no config names it. */
@@ -33,6 +35,8 @@ export type OldDiskData =
   | { readonly kind: 'only-copy' }
   /** It is a standby's, with data of `at`. The guest went on from an older backup. */
   | { readonly kind: 'standby'; readonly at: number }
+  /** It is a standby's, with data of `at`. The guest went on from a backup that is no older. */
+  | { readonly kind: 'older-standby'; readonly at: number }
   /** Only what was written after `since` is nowhere else. That time may be unknown. */
   | { readonly kind: 'last-hours'; readonly since: number | undefined }
   /** The same, and the guest has not run since its restore, or is not known to have. */
@@ -55,7 +59,7 @@ export interface OldDisk {
   readonly name?: string;
   readonly type?: SetAside['type'];
   /** The guest ran on it until then, in epoch seconds. */
-  readonly until?: number;
+  readonly until?: number | undefined;
   readonly holds: OldDiskData;
   /** A ZFS copy has some of its last hours too. */
   readonly isCopied?: true;
@@ -64,19 +68,36 @@ export interface OldDisk {
 export function judgeOldDisk(evidence: KeptDiskEvidence | GuestlessDiskEvidence): OldDisk {
   const { volid } = evidence;
   if (!('aside' in evidence)) return { volid, vmid: evidence.vmid, holds: dataOfGuestlessDisk(evidence) };
-  const { vmid, type, name, until } = evidence.aside;
+  const { vmid, type, name } = evidence.aside;
   return {
     volid,
     vmid,
     type,
     name,
-    until,
+    until: endOfData(evidence),
     holds: dataOfKeptDisk(evidence),
     ...(evidence.contents?.isCopied && { isCopied: true }),
   };
 }
 
-function dataOfKeptDisk({ volid, aside, contents, otherCopy, goneOn, neverRan }: KeptDiskEvidence): OldDiskData {
+/** Nothing shows where the data of a twin came from, or whether a standby has run since its last copy. */
+function isUnaccounted({ aside, contents, usedAt }: KeptDiskEvidence): boolean {
+  if (contents?.olderStandbyAt !== undefined) return usedAt === undefined;
+  return contents?.mayBeStandby === true && !usedAt?.some((at) => at <= aside.until);
+}
+
+/** The time of an older standby's last copy, unless it has run since. */
+function timeOfIdleStandby({ contents, usedAt }: KeptDiskEvidence): number | undefined {
+  const sentAt = contents?.olderStandbyAt;
+  return sentAt !== undefined && usedAt?.every((at) => at < sentAt) ? sentAt : undefined;
+}
+
+function endOfData(evidence: KeptDiskEvidence): number | undefined {
+  return isUnaccounted(evidence) ? undefined : (timeOfIdleStandby(evidence) ?? evidence.aside.until);
+}
+
+function dataOfKeptDisk(evidence: KeptDiskEvidence): OldDiskData {
+  const { volid, aside, contents, otherCopy, goneOn, neverRan } = evidence;
   if (contents?.standbyAt !== undefined) return { kind: 'standby', at: contents.standbyAt };
   if (contents?.unsaved.includes(volid) && !contents.isNeverUsed) return { kind: 'only-copy' };
   if (otherCopy === 'none') return { kind: 'only-copy' };
@@ -86,7 +107,9 @@ function dataOfKeptDisk({ volid, aside, contents, otherCopy, goneOn, neverRan }:
   if (otherCopy === 'unknown') return { kind: 'unknown' };
   // No restore has shown yet that the backup can be read.
   if (aside.isNumberHeld) return { kind: 'unknown' };
-  if (!contents) return { kind: 'unknown' };
+  if (!contents || isUnaccounted(evidence)) return { kind: 'unknown' };
+  const sentAt = timeOfIdleStandby(evidence);
+  if (sentAt !== undefined) return { kind: 'older-standby', at: sentAt };
   if (isSaved) return { kind: 'saved' };
   if (contents.isNeverUsed || neverRan) return { kind: 'never-used' };
   const { since } = contents;
@@ -103,11 +126,11 @@ function dataOfGuestlessDisk({ wasDestroyed, lastBackup }: GuestlessDiskEvidence
 
 /** Nothing that its guest wrote is only there. */
 export const hasNothingOfItsOwn = ({ holds }: OldDisk): boolean =>
-  holds.kind === 'saved' || holds.kind === 'never-used';
+  ['saved', 'never-used', 'older-standby'].includes(holds.kind);
 
 /**
  * Whether a card may have a line or a button that deletes these disks of one config. The way back to an only copy needs
  * the other disks too, so they stay with it.
  */
 export const mayOfferDeletion = (disks: readonly OldDisk[]): boolean =>
-  disks.every(({ holds }) => ['last-hours', 'saved', 'never-used', 'leftover'].includes(holds.kind));
+  disks.every(({ holds }) => ['last-hours', 'older-standby', 'saved', 'never-used', 'leftover'].includes(holds.kind));

@@ -16,7 +16,7 @@ import {
   readKeptContents,
 } from './contents.ts';
 import { findKeptDisks, type KeptDisks } from './find-kept.ts';
-import { type GoneOn, readGoneOn, wasNeverUsed } from './gone-on.ts';
+import { type GoneOn, readGoneOn, readPastOfDisks } from './gone-on.ts';
 import { judgeOldDisk, type KeptDiskEvidence, type OldDisk } from './judge.ts';
 import { isGuestOfRecord } from './lacks.ts';
 
@@ -42,7 +42,7 @@ export interface JudgedKeptDisks extends KeptDisks {
 
 /** The guest has never run since its restore, and the node is back with its disks. Going back to them is the next step. */
 export const waitsForOldDisks = ({ goneOn, isUnchecked, disks }: JudgedKeptDisks): boolean =>
-  goneOn === 'no' && !isUnchecked && disks.some(({ holds }) => holds.kind !== 'never-used');
+  goneOn === 'no' && !isUnchecked && disks.some(({ holds }) => !['never-used', 'older-standby'].includes(holds.kind));
 
 /** Files can be read only from a container's disk on ZFS, and only while the guest is on another node. */
 export const hasReadableFiles = ({ aside, guest, volids }: JudgedKeptDisks): boolean =>
@@ -72,8 +72,8 @@ export async function judgeKeptDisks(
     const otherCopy = await findOtherCopy(one, guest, listed, reader);
     const goneOn = guest && !aside.isNumberHeld ? await readGoneOn(aside, contents, guest, reader) : undefined;
     const isInQuestion = !aside.mayGoHome && !aside.isNumberHeld && !one.isUnchecked && !contents?.isNeverUsed;
-    const neverRan = isInQuestion && !isSavedAfterShutdown(aside, contents) && (await wasNeverUsed(aside, reader));
-    const disks = volids.map((volid) => judgeOldDisk({ volid, aside, contents, otherCopy, goneOn, neverRan }));
+    const past = isInQuestion && !isSavedAfterShutdown(aside, contents) ? await readPastOfDisks(aside, reader) : {};
+    const disks = volids.map((volid) => judgeOldDisk({ volid, aside, contents, otherCopy, goneOn, ...past }));
     return { ...one, disks, contents, isRecorded, guest, goneOn };
   });
 }

@@ -36,6 +36,7 @@ function nameLoss({ holds, isCopied, until }: OldDisk, zone: string): string {
   if (holds.kind === 'only-copy') return 'the only copy';
   if (holds.kind === 'saved') return 'backed up after the shutdown';
   if (holds.kind === 'never-used') return 'the guest never ran on it';
+  if (holds.kind === 'older-standby') return 'a standby that is no newer than the restored backup';
   if (holds.kind === 'newest') return 'has the newest data of the guest';
   if (holds.kind !== 'last-hours' || until === undefined) return 'may be the only copy';
   const time = (at: number) => formatDateAndTime(toMs(at), zone);

@@ -53,11 +53,13 @@ export async function readSpareCopies(
   const pools = isOnSpare ? await unlessFailed(() => reader.zfsPools()) : undefined;
   const disksOn: SpareCopies['disksOn'] = (one, copy) =>
     nodeOf(copy.host) === one.node ? disksOnCopy(one, copy, pools) : [];
+  // A copy that cannot be read just now may have been renewed.
+  const isUnread = disks.some(({ copies }) => copies.some(({ host, unknown }) => unknown && hosts.includes(host)));
   return {
     disks,
     disksOn,
     // A guest without snapshots is not among the disks, and nothing can have sent it.
-    areSeen: wereCopiesSearched(guest, seen) && (disks.length === 0 || hosts.length > 0),
+    areSeen: wereCopiesSearched(guest, seen) && !isUnread && (disks.length === 0 || hosts.length > 0),
     newest: onSpare && onSpare.at >= (anywhere?.at ?? 0) ? onSpare : anywhere,
     standby: onSpare && (await readStandby(guest, disks, disksOn, reader)),
     nodeOf,

@@ -20,6 +20,7 @@ import { readWayFromCopy, type SpareClone } from './clone.ts';
 import type { SpareCopies } from './copies.ts';
 import type { SpareIntent } from './intent.ts';
 import type { SpareProspect } from './prospect.ts';
+import type { SentToTwin } from './steps.ts';
 import type { SpareWay } from './way.ts';
 
 /** What a recovery on a spare says about the newer ZFS copies that it does not start. */
@@ -74,12 +75,28 @@ const COPY_MAY_BE_NEWER: typeof NO_NEWER_COPY = {
 };
 
 /** The time of the oldest data that a twin's disks have beyond the backup. It is undefined for an older twin. */
-export function newerDataOf(twin: GuestDetail, { copies, prospect }: FromBackup): number | undefined {
-  const own = copies.disks.flatMap((disk) => disk.copies).filter((copy) => copies.disksOn(twin, copy).length > 0);
-  const times = own.flatMap(
+function newerDataOf(twin: GuestDetail, { copies, prospect }: FromBackup): number | undefined {
+  const times = copiesUnder(twin, copies).flatMap(
     (copy) => [copy.at, latestTimeOf(copy)].find((at) => isNewerThanBackups(at, [prospect.backup])) ?? [],
   );
   return times.length > 0 ? Math.min(...times) : undefined;
+}
+
+const copiesUnder = (twin: GuestDetail, { disks, disksOn }: SpareCopies) =>
+  disks.flatMap((disk) => disk.copies).filter((copy) => disksOn(twin, copy).length > 0);
+
+/** `kept` are the volids that the twin keeps. Copies that the bot cannot see may be as new as the outage. */
+export function judgeSentToTwin(twin: GuestDetail, kept: readonly string[], way: FromBackup): SentToTwin {
+  const standbyAt = newerDataOf(twin, way);
+  if (standbyAt !== undefined) return { standbyAt };
+  if (!way.copies.areSeen) return { mayBeStandby: true };
+  const own = copiesUnder(twin, way.copies);
+  if (own.length === 0) return {};
+  const sent = own.flatMap((copy) => way.copies.disksOn(twin, copy)).map(({ volid }) => volid);
+  const isAllSent = kept.every((volid) => sent.includes(volid));
+  return isAllSent
+    ? { olderStandbyAt: Math.min(...own.map(({ at, snapshotAt = at }) => snapshotAt)) }
+    : { mayBeStandby: true };
 }
 
 const describeCopy = (copy: SentCopy, { clock, zone }: Context): string =>

@@ -1,5 +1,5 @@
 import type { Guest, Volume } from '../../../../src/core/cluster/cluster.ts';
-import { contentsBesideBackup, keptContentsStep } from '../../../../src/core/old-disks/contents.ts';
+import { contentsBesideBackup, type KeptContents, keptContentsStep } from '../../../../src/core/old-disks/contents.ts';
 import { startStep } from '../../../../src/core/operations/guest/power.ts';
 import { restoreStep, withNotesOf } from '../../../../src/core/operations/guest/restore.ts';
 import { releaseNumberStep, setAsideSteps } from '../../../../src/core/operations/guest/set-aside.ts';
@@ -24,12 +24,14 @@ export interface SpareWork extends Pick<SpareSource, 'archived' | 'backup'> {
   readonly twin?: StoppedTwin | undefined;
 }
 
+export type SentToTwin = Pick<KeptContents, 'standbyAt' | 'olderStandbyAt' | 'mayBeStandby'>;
+
 export interface StoppedTwin {
   readonly aside: SetAside;
   readonly volumes: readonly Volume[];
   readonly pool?: string | undefined;
-  /** Its disks are ZFS copies with data of this time, which is newer than the backup. */
-  readonly standbyAt?: number | undefined;
+  /** What a ZFS job has put on its disks. */
+  readonly sent?: SentToTwin;
   readonly oldDriveRemoval: PlannedStep | undefined;
 }
 
@@ -67,11 +69,11 @@ function storageParameters({ archived, guest, place }: SpareWork): ApiCall['para
 /** Only the swap of configs undoes this restore. A destroy would take the twin's pool, permissions and jobs along. */
 function inPlaceOfTwin(restore: PlannedStep, twin: StoppedTwin, work: SpareWork): readonly PlannedStep[] {
   const { archived, backup, guest } = work;
-  const { aside, oldDriveRemoval, standbyAt, volumes } = twin;
+  const { aside, oldDriveRemoval, sent = {}, volumes } = twin;
   // The backup is the other twin's, so its time says nothing about these disks.
   const { unsaved } = contentsBesideBackup(volumes, { ...backup, owner: undefined }, archived);
   // An earlier version knows only `unsaved`, and must not offer these disks for deletion either.
-  const contents = standbyAt === undefined ? { unsaved } : { unsaved: aside.volumes, standbyAt };
+  const contents = { unsaved: sent.standbyAt === undefined ? unsaved : aside.volumes, ...sent };
   const [hold, setAside] = setAsideSteps(aside, guest.node, { by: aside.node });
   const goesWith = setAside.name;
   const { undo: _destroy, byHand: _lines, ...unpack } = restore;

@@ -22,7 +22,8 @@ export async function planKeptStandby(
   const { node, vmid } = guest;
   const onNode = await listSenderTargets(node, context);
   const targets = await targetsUsedBy(guest, onNode, context);
-  if (targets.length === 0 && contents?.standbyAt === undefined) return { risks: [], facts: [], steps: [] };
+  if (targets.length === 0 && (contents?.standbyAt ?? contents?.olderStandbyAt) === undefined)
+    return { risks: [], facts: [], steps: [] };
   const disks = guest.volumes.filter((disk) => disk.storage && isAttachedDisk(disk));
   const pools = await unlessFailed(() => context.everything.zfsPools());
   const datasets = disks.flatMap((disk) => datasetOfDisk(disk, pools) ?? []);

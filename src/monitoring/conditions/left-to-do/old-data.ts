@@ -27,6 +27,7 @@ export function oldDataLines(all: readonly OldDisk[], zone: string): CardText[] 
       holding('standby'),
       (disks) => cardText`The standby has newer data than the backup that was restored: ${volumesOf(disks)}`,
     ),
+    ...lineFor(holding('older-standby'), describeOlderStandby),
     ...lineFor(holding('last-hours', 'newest', 'maybe-newest'), (disks) => describeLastChanges(disks, all, zone)),
     ...lineFor(holding('saved'), describeSaved),
     ...lineFor(
@@ -59,6 +60,11 @@ function describeLastChanges(disks: readonly OldDisk[], all: readonly OldDisk[],
   const excluded = hasContainer(disks) ? ', and any files that backups exclude' : '';
   const rest = others.length > 0 ? cardText` They also have the last changes of ${guestList(others)}.` : '';
   return cardText`${disks.some(({ isCopied }) => isCopied) ? 'The' : 'Only the'} old disks have what ${who} wrote ${period}${excluded}.${rest}`;
+}
+
+function describeOlderStandby(disks: readonly OldDisk[]): CardText {
+  const excluded = hasContainer(disks) ? ', except any files that backups exclude' : '';
+  return cardText`The standby has nothing newer than the backup that was restored${excluded}: ${volumesOf(disks)}`;
 }
 
 function describeSaved(disks: readonly OldDisk[]): CardText {

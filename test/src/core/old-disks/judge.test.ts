@@ -15,6 +15,8 @@ const held = { ...aside, isNumberHeld: true };
 const saved = { ...kept, contents: { since: 900, unsaved: [] } };
 const arrived = { ...kept, contents: { ...saved.contents, hasGoneOn: true } };
 const neverUsed = { ...kept, contents: { since: 400, unsaved: [volid], isNeverUsed: true } };
+const twin = { ...kept, contents: { unsaved: [], mayBeStandby: true } };
+const stalled = { ...kept, contents: { unsaved: [], olderStandbyAt: 300 } };
 const HOURS = { kind: 'last-hours', since: 400 } as const;
 const ONLY = { kind: 'only-copy' } as const;
 const UNKNOWN = { kind: 'unknown' } as const;
@@ -49,6 +51,13 @@ test.each<[string, KeptDiskEvidence | GuestlessDiskEvidence, OldDiskData, boolea
     ONLY,
     false,
   ],
+  ['a twin’s that a ZFS job may have written to', { ...twin, usedAt: [] }, UNKNOWN, false],
+  ['such a disk whose tasks are unread', twin, UNKNOWN, false],
+  ['such a disk that first ran after the outage', { ...twin, usedAt: [950] }, UNKNOWN, false],
+  ['a twin’s that was restored or ran there', { ...twin, usedAt: [100] }, { ...HOURS, since: undefined }, true],
+  ['a stalled standby’s', { ...stalled, usedAt: [100] }, { kind: 'older-standby', at: 300 }, true],
+  ['such a disk that has run since its last copy', { ...stalled, usedAt: [350] }, { ...HOURS, since: undefined }, true],
+  ['such a disk that may have', stalled, UNKNOWN, false],
   ['a disk of a guest that was destroyed', { ...guestless, wasDestroyed: true }, { kind: 'leftover' }, true],
   ['a disk whose number is merely free', guestless, { kind: 'maybe-newer', since: 400 }, false],
   ['such a disk without any backup', { ...guestless, lastBackup: 'none' }, ONLY, false],
@@ -60,6 +69,10 @@ test.each<[string, KeptDiskEvidence | GuestlessDiskEvidence, OldDiskData, boolea
 
 test('a kept disk says whose it was, and from when', () => {
   expect(judgeOldDisk(kept)).toMatchObject({ volid, vmid: 103, name: 'db', until: 900 });
+});
+
+test('the data of a standby does not end with the outage', () => {
+  expect([stalled, twin].map((one) => judgeOldDisk({ ...one, usedAt: [] }).until)).toEqual([300, undefined]);
 });
 
 test('the other disks of a config stay with its only copy', () => {
