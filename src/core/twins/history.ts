@@ -38,6 +38,8 @@ export interface GuestHistory {
   /** The cluster did not have it before this time. It is 0 for a guest that is older than its history. */
   readonly absentUntil: number;
   restoredAt?: number;
+  /** When it was last started as a standby, which counts as a restore. */
+  tookOverAt?: number;
   goneAt?: number;
   /** Oldest first. */
   runs: GuestRun[];

@@ -20,8 +20,8 @@ export interface Twin {
   readonly isConnected: boolean;
   /** Which of the two has the older data. It is undefined where that is unknown, and for an accepted pair. */
   readonly stale: StaleTwin | undefined;
-  /** The later of the two restores, in epoch seconds. Their data has diverged since the backup that it took. */
-  readonly lastRestore?: { readonly of: StaleTwin; readonly at: number } | undefined;
+  /** The later of the two restores, in epoch seconds. Their data has diverged since the backup, or a standby's copy. */
+  readonly lastRestore?: { readonly of: StaleTwin; readonly at: number; readonly isStandby?: true } | undefined;
   /** Somebody has said that both may run. */
   readonly isAccepted: boolean;
 }

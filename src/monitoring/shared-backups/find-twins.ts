@@ -1,5 +1,6 @@
 import type { Guest } from '../../core/cluster/guests.ts';
 import type { LastSeenGuest } from '../../core/cluster/last-seen.ts';
+import { isSameNode } from '../../core/systems/zfs-copies.ts';
 import {
   currentRun,
   type GuestHistory,
@@ -53,7 +54,15 @@ export function judgeNamesake(
 function findLastRestore(...twins: readonly (Readonly<GuestHistory> | undefined)[]): Twin['lastRestore'] {
   const [here = 0, there = 0] = twins.map((twin) => twin && lastRestoreOf(twin));
   if (here === there) return undefined;
-  return here > there ? { of: 'here', at: here } : { of: 'there', at: there };
+  const [later, other] = here > there ? twins : twins.toReversed();
+  const isStandby = later && hasDataOfCopy(later, other);
+  return { of: here > there ? 'here' : 'there', at: Math.max(here, there), ...(isStandby && { isStandby }) };
+}
+
+/** Only `recover` records the start of a standby. Otherwise its arrival has passed for a restore. */
+function hasDataOfCopy(twin: Readonly<GuestHistory>, other: Readonly<GuestHistory> | undefined): boolean {
+  if (twin.restoredAt !== undefined) return twin.restoredAt === twin.tookOverAt;
+  return other?.standbys?.some((standby) => isSameNode(standby, twin)) ?? false;
 }
 
 const stateNow = ({ status }: Pick<Guest, 'status'>) => (status === 'stopped' ? 'stopped' : 'runs');

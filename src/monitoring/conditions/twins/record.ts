@@ -156,7 +156,9 @@ export function recordTasks(history: RecordedHistory, tasks: readonly StartedTas
 /** A standby that `recover` has started has its twin's data, as a restored guest has. */
 export function recordTakeover(history: RecordedHistory, { vmid, at }: Readonly<{ vmid: number; at: number }>): void {
   const guest = history.guests[vmid];
-  if (guest) markRestored(history, guest, at);
+  if (!guest) return;
+  markRestored(history, guest, at);
+  guest.tookOverAt = at;
 }
 
 /** `all` has the guests with a standby. */

@@ -58,6 +58,7 @@ test.each<[string, string, string[], ...Given[]]>([
 // biome-ignore format: this is a table
 test.each<[string, Partial<Twin>, RegExp]>([
   ['was restored', { lastRestore: { of: 'there', at: 1000 } }, /^Only this copy .* since the backup from which its twin was restored .* kept disks\.$/],
+  ['was a standby', { lastRestore: { of: 'there', at: 1000, isStandby: true } }, /^Only this copy .* since one was copied from the other\. /],
   ['is the older one', { lastRestore: { of: 'here', at: 1000 } }, /^Only this copy .* since its restore of .* kept disks\.$/],
   ['may still run', { state: 'ran-when-last-seen' }, /kept disks\.$/],
   ['is stopped', { state: 'stopped' }, /unless you add backup:yes/],

@@ -18,6 +18,8 @@ test.each<[string, Partial<Namesake>, Partial<Twin> | undefined]>([
   ['on a dead host, by its name and its backup storage', {}, { state: 'ran-when-last-seen', isConnected: true }],
   ['but not by its name alone', { sharesBackups: false }, undefined],
   ['or by the MAC address that monitoring has read', { sharesBackups: false, history: TOOK_OVER }, { stale: 'here', lastRestore: { of: 'there', at: 400 } }],
+  ['one that took over as a standby had no backup', { history: { ...TOOK_OVER, restoredAt: 400, tookOverAt: 400 } }, { lastRestore: { of: 'there', at: 400, isStandby: true } }],
+  ['unless it was restored since', { history: { ...TOOK_OVER, restoredAt: 400, tookOverAt: 300 } }, { lastRestore: { of: 'there', at: 400 } }],
   ['an accepted pair has no stale twin', { history: TOOK_OVER, isAccepted: true }, { stale: undefined }],
   ['one that was stopped when last seen', { lastSeen: { ...lastSeen, status: 'stopped' } }, { state: 'stopped-when-last-seen' }],
   ['one that went down with its host', { lastSeen: { ...lastSeen, status: 'stopped', wasRunning: true } }, { state: 'ran-when-last-seen' }],
