@@ -1,5 +1,5 @@
 import type { Observation } from '../../core/alerts/news.ts';
-import { toSeconds } from '../../core/basics/time-units.ts';
+import { MINUTE, toSeconds } from '../../core/basics/time-units.ts';
 import { isNewerThanBackups } from '../../core/recovery/judge-comeback.ts';
 import { listStandbyConfigs } from '../../core/recovery/sent-copy.ts';
 import { parseRecord } from '../../core/store/kept-records.ts';
@@ -13,7 +13,11 @@ import { STANDBYS_ENDPOINT, type StandbysAnswer, startedStandbysDetector } from 
 import { TWINS_ENDPOINT, type TwinsAnswer } from '../conditions/twins/index.ts';
 import { lastBackupTime } from '../detectors/backups/last-backups.ts';
 import { clusterHistoryIn } from '../last-seen.ts';
+import { findIdleStandbys } from '../shared-backups/idle-standbys.ts';
 import type { PollerParts } from './poller-types.ts';
+
+/** A bot that starts for the first time has compared the copies by then. */
+const COPIES_READ_WITHIN = 15 * MINUTE;
 
 /**
  * The copies are known to the cluster that sends them, and the standbys run in another. The histories of twins carry
@@ -36,6 +40,7 @@ export class StandbyPoller {
   async poll(memory: DetectorMemory): Promise<void> {
     const history = clusterHistoryIn(memory);
     if (history) await this.#noteOwnStandbys(memory, history);
+    memory.world.idleStandbys = history && this.#findIdle(memory.cluster, history);
     const remembered = Object.keys(memoryOf(memory.parts, startedStandbysDetector).started).map(Number);
     const running = history ? await this.#findRunning(memory.cluster, history) : [];
     if (running.length + remembered.length === 0) return;
@@ -55,6 +60,14 @@ export class StandbyPoller {
     }
     if (Object.keys(standbys).length > 0 || Object.values(guests).some((guest) => guest.standbys))
       await this.#tell(memory.cluster, TWINS_ENDPOINT, { step: 'standbys', standbys });
+  }
+
+  #findIdle(cluster: string, history: ClusterHistory) {
+    const others = this.#senders.filter((name) => name !== cluster);
+    if (others.length === 0) return undefined;
+    const originals = others.flatMap((name) => Object.values(this.#parts.twins?.historyOf(name)?.guests ?? {}));
+    const mayBeUnread = toSeconds(this.#parts.clock.now()) - history.since < COPIES_READ_WITHIN;
+    return findIdleStandbys(cluster, history.guests, originals, mayBeUnread);
   }
 
   async #findRunning(cluster: string, history: ClusterHistory): Promise<StandbysAnswer['running']> {
