@@ -11,13 +11,14 @@ const ALL = [100, 101, 102];
 interface Copies extends Partial<SenderSpec> {
   readonly standbys?: readonly number[];
   readonly hasBackups?: boolean;
+  readonly isSeen?: boolean;
 }
 
 /** The last copies hold the note "morning", which no backup does. */
-async function siteWith({ hasBackups = true, into = 'local-zfs', standbys = [], vmids = ALL }: Copies) {
+async function siteWith({ hasBackups = true, isSeen = true, into = 'local-zfs', standbys = [], vmids = ALL }: Copies) {
   let sender!: Sender;
   const world = await openSpareWorld({
-    copyHosts: { prod: 'spare' },
+    ...(isSeen && { copyHosts: { prod: 'spare' } }),
     sites: hasBackups ? {} : { prod: { ...HOST, job: false } },
     before({ prod, spare }) {
       sender = new Sender(prod, spare, { vmids, into });
@@ -40,6 +41,7 @@ test('one request starts the standbys and restores the rest, once the requester 
     /start from their standbys.*101 wiki, 102 frontal/,
   );
   await world.dies('prod');
+  expect(channelOf(world)).not.toContain('no backup job');
   expect(channelOf(world)).toContain('ZFS copies or backups');
 
   const plan = await world.types(RECOVER);
@@ -69,6 +71,10 @@ test('one request starts the standbys and restores the rest, once the requester 
   expect(world.readNote('spare', 101)).toBe('on the spare');
   expect(channelOf(world)).toContain('Stale in prod: 100 dns, 101 wiki, 102 frontal');
   expect(await alertsOf(world, 'sender-may-return')).toHaveLength(1);
+
+  expect((await world.types('shutdown 101 aside:yes cluster:prod')).text).toContain(
+    'since one was copied from the other',
+  );
 
   const [reminder] = await alertsOf(world, 'sender-may-return');
   await world.carriesOut(`alert silence id:${reminder!.id} reason:"the job is off"`);
@@ -108,6 +114,50 @@ test('the backups can be chosen instead, and no card then offers to delete the s
   expect(await alertsOf(world, 'sender-may-return')).toHaveLength(1);
 });
 
+test('of two twins on a spare whose copies are not seen, only the one that was restored there is offered for deletion', async () => {
+  const { world } = await siteWith({ isSeen: false, vmids: [101], standbys: [101] });
+  await world.restoresInProxmox('spare', 100, { start: false });
+  await world.passes(2);
+  await world.dies('prod');
+  await world.carriesOut(RECOVER);
+  await world.passes(12);
+
+  const said = channelOf(world);
+  expect(said).toMatch(/Perhaps the only copy.*subvol-101-disk-0/);
+  expect(said).toContain('Delete old disks of 100');
+  expect(said).not.toMatch(/Only virt1|Delete old disks of 101|pvesm free \S*-101-|101 wiki wrote/);
+});
+
+test('the kept disks of a stalled standby are dated by its last copy', async () => {
+  const { world } = await siteWith({ vmids: [101], standbys: [101] });
+  await world.passes(10, 5);
+  world.prod.backups.addRunOfEachJob(Math.floor(world.now() / 1000));
+  await world.passes(10, 5);
+  await world.dies('prod');
+  await world.carriesOut(RECOVER);
+  await world.passes(12);
+
+  expect(channelOf(world)).toMatch(/The standby has nothing newer[\s\S]*has its data of [^,]*09:00/);
+  expect(channelOf(world)).not.toContain('101 wiki wrote');
+});
+
+test('a site without copies is asked nothing about them for a start or a recovery', async () => {
+  const world = await openSpareWorld();
+  const callsFor = async (simulator: SpareWorld['prod'], line: string) => {
+    const before = simulator.requests.length;
+    expect((await world.types(line)).request).toBeDefined();
+    return simulator.requests.slice(before).map(({ path }) => path);
+  };
+  await world.power('prod', 100, 'shutdown');
+  await world.passes(1);
+  const start = await callsFor(world.prod, 'start 100 cluster:prod');
+  await world.dies('prod');
+  const recover = await callsFor(world.spare, RECOVER);
+  // These plans took as many calls before the sender was looked for in present configs.
+  expect(start.length).toBeLessThanOrEqual(21);
+  expect(recover.length).toBeLessThanOrEqual(30);
+});
+
 test('a plain start of a standby has the danger, and its reminder ends when the guest has left those disks', async () => {
   const { world, sender } = await siteWith({ standbys: [101] });
   await world.carriesOut('shutdown 101 cluster:prod');
@@ -120,6 +170,7 @@ test('a plain start of a standby has the danger, and its reminder ends when the 
   await world.passes(3);
   expect(world.readNote('spare', 101)).toBe('last minutes');
   expect(await alertsOf(world, 'sender-may-return')).toHaveLength(1);
+  expect(channelOf(world)).toContain('1 guest has no backup job: 101 wiki');
 
   await world.carriesOut('shutdown 101 aside:yes cluster:spare');
   await world.passes(5);
