@@ -36,6 +36,7 @@ test.each<[string, Lists, string[], RegExp, ...Given[]]>([
   ['is hidden', {}, [], /not returned/, hidden(103)],
   ['HA moves by itself', { movedByHa: [103] }, ['enable-103-0'], /^$/, underHa(103)],
   ['has never run on its replica', {}, [], /no task shows that it has run/, guest(103, { status: 'stopped' })],
+  ['HA could not start on its replica', {}, [], /newer data on ovh3 is kept.*HA then starts it/, guest(103, { status: 'stopped' }), underHa(103, { crmState: 'error' })],
   ['was restored from a backup', {}, [], /over its old disks/, restored],
   ['is on a node that is off', {}, [], /unreachable/, remembered, off('ovh1')],
   ['may have left for another reason', {}, [], /unknown whether an outage/, world({ tasks: [] })],

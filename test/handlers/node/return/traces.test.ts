@@ -32,8 +32,10 @@ test.each<[string, boolean, ...Given[]]>([
   ['is stopped, and has no task there', false, stopped],
   ['was started there', true, stopped, tasks(taskOf103('vzstart', 'ovh1'))],
   ['failed to start there', false, stopped, tasks(taskOf103('vzstart', 'ovh1', 5, 'no bridge'))],
+  ['was started there after its last start at home', true, stopped, tasks(taskOf103('vzstart', 'ovh3'), taskOf103('vzstart', 'ovh1', 9))],
+  ['has failed over to its home since its start', false, stopped, tasks(taskOf103('vzstart', 'ovh1'), taskOf103('vzstart', 'ovh3', 9))],
   ['has left that node since its start', false, stopped, tasks(taskOf103('vzstart', 'ovh1'), taskOf103('vzmigrate', 'ovh1', 9))],
 ])('a guest that %s is known to have run on its node: %s', async (_, expected, ...given) => {
   const { context, guest: found } = await afterFailover(...given);
-  expect(await isKnownToHaveRunThere(found, context.everything)).toBe(expected);
+  expect(await isKnownToHaveRunThere(found, 'ovh3', context.everything)).toBe(expected);
 });
