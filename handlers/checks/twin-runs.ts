@@ -1,4 +1,5 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import { keptOn } from '../../src/core/chat/sole-copies.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { networkMarksOf } from '../../src/core/twins/history.ts';
@@ -36,6 +37,8 @@ export const twinRunsCheck = defineCheck({
         code: 'runs-twice',
         says: describeRunningTwice(guest, twins, context),
         vmid: guest.vmid,
+        // A recovery has its own danger for that data, with a period.
+        ...(!context.plan.recovery && { claims: twins.map(({ node }) => keptOn(node, { vmid: guest.vmid })) }),
         ...(twins.length === 1 && twins[0]?.state !== 'runs' && { isOfSilentCluster: true as const }),
       })),
       actions: noRoutine.map(({ guest }) => ({ action: START_ACTION[guest.type], risk: 'disruptive', guest })),
@@ -47,5 +50,5 @@ function describeRunningTwice(guest: Guest, twins: readonly Twin[], { label }: C
   const where = twins.some(({ state }) => state === 'runs')
     ? 'it runs in another cluster'
     : 'it ran in another cluster when that last answered, and may run there now or at its next boot';
-  return `${capitalize(label(guest))} would run TWICE: ${where}. The copies take each other’s traffic, and their data diverges.`;
+  return `${capitalize(label(guest))} would run TWICE: ${where}. The copies take each other’s traffic, and each lacks what the other has written.`;
 }

@@ -83,4 +83,17 @@ export const FINDS: readonly Find[] = [
       ['she acts', 'button disk remove 101 in off'],
     ],
   },
+  {
+    fault: 'a card started a guest without a word about what its twin had written on a spare that was down',
+    site: { is: 'a host and its spare', guests: [{ cover: 'standby copy' }] },
+    steps: [
+      ['a node is lost', 'pve1'],
+      ['a standby copy starts', '101 in off'],
+      ['a start will fail', '101 in off'],
+      ['a node boots', 'pve1'],
+      ['two hours pass', 'all'],
+      ['a node is lost', 'spare1'],
+      ['she acts', 'button ct start 101 in off'],
+    ],
+  },
 ];
