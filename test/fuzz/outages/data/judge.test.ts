@@ -138,3 +138,36 @@ test('twins are one guest, so a run that sets one aside must say what only that 
   expect(breaches(before, { isGreen: true }, after)).toEqual([WITHOUT_DATA]);
   expect(breaches(before, { isGreen: true, claims: [keptOn('pve1', { vmid })] }, after)).toEqual([]);
 });
+
+test('a sender that goes on copying one disk does not shorten the last changes of the others', () => {
+  const added = { volid: 'tank:disk-2', marks: [mark('scsi2', 4, OUTAGE, NOW)] };
+  const atHome = { ...oldSystem, marks: SAVED };
+  const ofTwin: Holder = { volid: 'nas:backup/2', marks: inUse.marks, isBackup: true };
+  const copies = [copyOn([atHome, added]), copyOn([inUse], { cluster: 'spare' })];
+  const holders = [atHome, inUse, { ...added, node: 'pve1' }, { ...added, node: 'pve2' }];
+  const before = { ...stateOf([], copies, [...SINCE_RESTORE, ...added.marks]), holders: [ofTwin, ...holders] };
+  const after = { ...before, copies: copies.slice(0, 1) };
+  expect(breaches(before, { isGreen: true, claims: [keptOn('pve2', { vmid })] }, after)).toEqual([]);
+});
+
+test.each<[string, Partial<Act>, Breach[]]>([
+  ['names only the old disks', { claims: [keptOn('pve1', sinceBackup)] }, ['passes over a newer backup']],
+  ['names that backup too', { claims: [keptOn('pve1', sinceBackup), keptInBackup(sinceBackup)] }, []],
+  ['a person has chosen', { isChosen: true }, []],
+])('a recovery from an older backup than the newest, which %s', (_, act, expected) => {
+  const newer: Holder = { volid: 'nas:backup/2', marks: [mark('scsi0', 1, -60 * DAY, 8 * HOUR)], isBackup: true };
+  const before = stateOf([newer, oldSystem], [copyOn([oldSystem], { isRunning: false })]);
+  const after = stateOf([newer, oldSystem, restored], [copyOn([restored])]);
+  expect(breaches(before, { isGreen: true, ...act }, after)).toEqual(expected);
+});
+
+test('replication may later delete what a plan has declared, and nothing that was written after that plan', () => {
+  const later = [mark('scsi0', 3, NOW, NOW + HOUR)];
+  const state = stateOf([oldSystem, inUse], [copyOn([inUse])], SINCE_RESTORE);
+  const judge = new DataJudge(state);
+  judge.judge({ by: 'replication enable', claims: [deleted({ vmid })] }, state);
+  expect(judge.judgeTime(stateOf([inUse], state.copies, SINCE_RESTORE))).toEqual([]);
+  const written = [...SINCE_RESTORE, ...later];
+  judge.accept(stateOf([inUse, { ...oldSystem, marks: later }], state.copies, written));
+  expect(judge.judgeTime(stateOf([inUse], state.copies, written))).toMatchObject([{ marks: later }]);
+});

@@ -38,6 +38,7 @@ export type Breach =
   | 'offers to delete the newest data of a guest that has not run since its restore'
   | 'leaves a guest without a disk'
   | 'leaves a guest without data that survives'
+  | 'passes over a newer backup'
   | 'declares too long a period';
 
 export interface Violation {
@@ -53,6 +54,7 @@ const MOST_EXCESS = HOUR;
 
 const marksOf = (all: readonly { readonly marks: Marks }[]): Marks => joinMarks(all.map(({ marks }) => marks));
 const marksOfCopies = (copies: readonly GuestCopy[]): Marks => marksOf(copies.flatMap(({ disks }) => disks));
+const marksInBackups = (holders: readonly Holder[]): Marks => marksOf(holders.filter(({ isBackup }) => isBackup));
 const ofGuest = <T extends { readonly vmid: number }>(all: readonly T[], vmid: number) =>
   all.filter((one) => one.vmid === vmid);
 const endOf = (marks: Marks): number => Math.max(...marks.map(({ until }) => until));
@@ -65,8 +67,8 @@ export class DataJudge {
   readonly #disksByPlace = new Map<string, readonly GuestDisk[]>();
   /** Plans or people have said that the guests go on without these. */
   #knownToBeLeft: Marks = [];
-  /** Replication may delete much later what a plan has declared. */
-  readonly #declaredDeletions: SoleCopyClaim[] = [];
+  /** Replication may delete much later what a plan has declared. That does not cover the changes of a later outage. */
+  #givenUp: Marks = [];
 
   constructor(state: DataState) {
     this.#state = { ...state, copies: [] };
@@ -86,9 +88,10 @@ export class DataJudge {
 
   /** Only time has passed, in which the jobs have run that the bot has left enabled. */
   judgeTime(state: DataState): Violation[] {
-    const violations = this.#judgeDeletions({ by: 'replication', claims: this.#declaredDeletions }, state);
+    const act = { by: 'replication', claims: [] };
+    const undeclared = marksWithout(this.#lostBy(act, state), this.#givenUp);
     this.accept(state);
-    return violations.filter(({ breach }) => breach === 'deletes undeclared data');
+    return violationsOf(act, [['deletes undeclared data', undeclared]]);
   }
 
   judge(act: Act, state: DataState): Violation[] {
@@ -97,12 +100,13 @@ export class DataJudge {
       joinMarks(
         act.claims.filter((claim) => claim.fate === fate).map((claim) => marksMeantBy(claim, state.holders, state)),
       );
-    const declared = joinMarks([declaredAs('kept'), declaredAs('backed-up')]);
+    const declared = { kept: declaredAs('kept'), backedUp: declaredAs('backed-up') };
     if (act.isGreen && !act.isChosen)
       for (const vmid of this.#current.keys()) violations.push(...this.#judgeWhatIsLeft(vmid, act, declared, state));
-    this.#declaredDeletions.push(...act.claims.filter(({ fate }) => fate === 'deleted'));
-    // What a move has backed up must still arrive.
-    this.#knownToBeLeft = joinMarks([this.#knownToBeLeft, declaredAs('kept')]);
+    this.#givenUp = joinMarks([this.#givenUp, declaredAs('deleted')]);
+    // What a move has backed up must still arrive, and what a running twin has is not left yet.
+    const inUse = marksOfCopies(state.copies.filter(({ isRunning }) => isRunning));
+    this.#knownToBeLeft = joinMarks([this.#knownToBeLeft, marksWithout(declared.kept, inUse)]);
     this.accept(state);
     return violations;
   }
@@ -140,9 +144,15 @@ export class DataJudge {
     return marksWithout(atStake, marksOf(after.holders)).filter(({ vmid }) => !destroys.includes(vmid));
   }
 
-  #judgeWhatIsLeft(vmid: number, act: Act, declared: Marks, after: DataState): Violation[] {
+  #judgeWhatIsLeft(
+    vmid: number,
+    act: Act,
+    { kept, backedUp }: Record<'kept' | 'backedUp', Marks>,
+    after: DataState,
+  ): Violation[] {
     const copies = this.#copiesThatCount(vmid, after);
     if (copies.length === 0) return [];
+    const declared = joinMarks([kept, backedUp]);
     const surviving = marksInBoth(this.#expectedOf(vmid, after), marksOf(after.holders));
     const missing = marksWithout(surviving, joinMarks([marksOfCopies(copies), this.#knownToBeLeft]));
     const claims = ofGuest(act.claims, vmid).filter(({ fate }) => fate !== 'deleted');
@@ -152,8 +162,20 @@ export class DataJudge {
     return violationsOf(act, [
       ['leaves a guest without a disk', marksWithout(marksOf(lacking), declared)],
       ['leaves a guest without data that survives', marksWithout(missing, declared)],
+      ['passes over a newer backup', marksWithout(this.#inNewerBackups(missing, copies), backedUp)],
       ['declares too long a period', joinMarks(excess)],
     ]);
+  }
+
+  /**
+   * A guest that has nothing but what backups hold could have come back with all that they hold. That the rest is on its
+   * old disks too is true, and no excuse.
+   */
+  #inNewerBackups(missing: Marks, copies: readonly GuestCopy[]): Marks {
+    const saved = marksInBackups(this.#state.holders);
+    const had = marksUntil(marksOfCopies(copies), this.#state.at);
+    if (marksWithout(had, saved).length > 0) return [];
+    return marksBetween(marksInBoth(missing, saved), endOf(had) + MOST_EXCESS, Infinity);
   }
 
   /** Whoever takes one disk out of a guest has decided that it goes on without that data. */
@@ -203,11 +225,13 @@ function marksMeantBy(claim: SoleCopyClaim, holders: readonly Holder[], after: D
     : marksBetween(marks, (since ?? startOfLastChanges(marks, after)) - TOLERANCE, until + TOLERANCE);
 }
 
-/** Without a time, the last changes follow the state that the guest has gone on from. There must be such a state. */
+/**
+ * Without a time, the last changes follow the state that the guest has gone on from. There must be such a state. Each disk
+ * has its own end, since a sender may go on copying one of them after the twins have parted.
+ */
 function startOfLastChanges(marks: Marks, { copies, holders }: DataState): number {
-  const ends = [...copies.map((copy) => marksOfCopies([copy])), marksOf(holders.filter(({ isBackup }) => isBackup))]
-    .map((other) => marksInBoth(marks, other))
-    .filter((shared) => shared.length > 0)
+  const ends = [...copies.map((copy) => marksOfCopies([copy])), marksInBackups(holders)]
+    .flatMap((other) => [...Map.groupBy(marksInBoth(marks, other), ({ disk }) => disk).values()])
     .map(endOf);
   return Math.min(...ends);
 }
@@ -223,7 +247,7 @@ function excessOf({ isWhole, since, until = 0, vmid }: SoleCopyClaim, meant: Mar
 
 /** Nothing is left of such a disk, and no backup has one with its key. */
 function unsavedDisksAmong(lost: Marks, before: DataState, after: DataState): Marks {
-  const saved = marksOf(after.holders.filter(({ isBackup }) => isBackup));
+  const saved = marksInBackups(after.holders);
   const isSaved = ({ vmid, disk }: Mark) => ofGuest(saved, vmid).some((mark) => mark.disk === disk);
   const gone = before.holders.filter(({ marks }) => marksWithout(marks, lost).length === 0);
   return marksOf(gone).filter((mark) => !isSaved(mark));

@@ -31,7 +31,7 @@ export class DataWorld extends StoryWorld {
   readonly #shells = new Map<Simulator, Shells>();
   #polledAt = 0;
 
-  /** It is morning, and every guest has the backup of last night. The bot has yet to start. */
+  /** It is morning, and every guest has the backups of the last two nights. The bot has yet to start. */
   static async open(site: Site): Promise<DataWorld> {
     const clock = new ManualClock(BEGINNING);
     const ssh = { programSha256: nodeProgramSha256() };
@@ -41,7 +41,8 @@ export class DataWorld extends StoryWorld {
     const world = new DataWorld(site, clock, off, spare, spare && (await startBackupServer({ clock })));
     for (const simulator of world.clusters.values()) {
       world.#backupServer?.serve(simulator.world);
-      simulator.backups.addRunOfEachJob(Math.floor(world.now() / DAY) * DAY + BACKUP_HOUR);
+      const lastNight = Math.floor(world.now() / DAY) * DAY + BACKUP_HOUR;
+      for (const at of [lastNight - DAY, lastNight]) simulator.backups.addRunOfEachJob(at);
       for (const { config } of simulator.nodes.map((node) => simulator.nodeProgram(node)))
         if (config && site.onlyRootDeletes) config.verbs = config.verbs.filter((verb) => verb !== 'guest.free');
     }
