@@ -22,6 +22,8 @@ export interface Twin {
   readonly stale: StaleTwin | undefined;
   /** The later of the two restores, in epoch seconds. Their data has diverged since the backup, or a standby's copy. */
   readonly lastRestore?: { readonly of: StaleTwin; readonly at: number; readonly isStandby?: true } | undefined;
+  /** Those of its attached disks. They are undefined if it does not answer. */
+  readonly diskKeys?: readonly string[] | undefined;
   /** Somebody has said that both may run. */
   readonly isAccepted: boolean;
 }

@@ -19,7 +19,9 @@ export interface Namesake {
   readonly lastSeen: Pick<LastSeenGuest, 'type' | 'name' | 'node' | 'status' | 'wasRunning'>;
   readonly history: Readonly<GuestHistory> | undefined;
   /** What its node says now. It is undefined if that does not answer. */
-  readonly now: (Pick<Guest, 'node' | 'status'> & { readonly network: NetworkMarks }) | undefined;
+  readonly now:
+    | (Pick<Guest, 'node' | 'status'> & Pick<Twin, 'diskKeys'> & { readonly network: NetworkMarks })
+    | undefined;
   readonly sharesBackups: boolean;
   readonly isAccepted: boolean;
 }
@@ -46,6 +48,7 @@ export function judgeNamesake(
     state: now ? stateNow(now) : stateLastSeen(lastSeen, history),
     isConnected: haveCommonMac(connectedMacs, network?.connectedMacs ?? connectedMacs),
     stale: own && history && !isAccepted ? findStaleGuest(own, history, at) : undefined,
+    diskKeys: now?.diskKeys,
     lastRestore: findLastRestore(own, history),
     isAccepted,
   };
