@@ -1,5 +1,6 @@
 import { mayBeIntactBackup } from '../../../src/core/backups/usable-backups.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
+import { keptByTwin, keptInBackup } from '../../../src/core/chat/sole-copies.ts';
 import type { Backup } from '../../../src/core/cluster/cluster.ts';
 import { isOfAcceptedTwin } from '../../../src/core/twins/backup-maker.ts';
 
@@ -37,6 +38,7 @@ export function passedOverFact(backup: Backup, cluster: string, made: string, wa
   return {
     label: 'A newer backup is skipped',
     value: `${made}: ${describeMaker(backup, cluster)}. ${wayToTakeIt}`,
+    claims: [keptInBackup({ vmid: backup.vmid, until: backup.at })],
   };
 }
 
@@ -48,16 +50,22 @@ function describeMaker(backup: Backup, cluster: string): string {
   return 'it has the number and MAC address of this guest, and a copy elsewhere may have made it';
 }
 
-export function doubtfulTwinFacts({ twin }: Backup): Fact[] {
+export function doubtfulTwinFacts({ twin, vmid }: Backup): Fact[] {
+  const claims = [keptByTwin({ vmid })];
   if (twin?.data === 'stale')
     return [
-      { label: 'This backup is of a stale copy', value: 'it lacks what the guest has written in the other cluster' },
+      {
+        label: 'This backup is of a stale copy',
+        value: 'it lacks what the guest has written in the other cluster',
+        claims,
+      },
     ];
   if (twin?.data === 'unsure')
     return [
       {
         label: 'This backup may be of a stale copy',
         value: 'the guest has two copies, and the other may have newer data',
+        claims,
       },
     ];
   return [];

@@ -9,6 +9,9 @@ export const keptOn = (node: string, data: WrittenData): SoleCopyClaim => ({
   ...data,
 });
 
+/** The words name the other copy of the guest, and not its node. */
+export const keptByTwin = (data: WrittenData): SoleCopyClaim => ({ kind: 'sole-copy', fate: 'kept', ...data });
+
 export const keptInBackup = (data: WrittenData): SoleCopyClaim => ({ kind: 'sole-copy', fate: 'backed-up', ...data });
 
 export const deleted = (data: WrittenData): SoleCopyClaim => ({ kind: 'sole-copy', fate: 'deleted', ...data });
