@@ -7,6 +7,8 @@ import type { DataWorld } from './world.ts';
 /** A disk or a backup, also on a node that is off or a storage that is disabled. */
 export interface Holder {
   readonly volid: string;
+  /** As in {@link GuestDisk}. */
+  readonly volume?: unknown;
   /** A shared storage has none. */
   readonly node?: string | undefined;
   readonly marks: Marks;
@@ -71,6 +73,7 @@ function holdersIn(simulator: Simulator, vmids: readonly number[]): Holder[] {
     .filter(({ content, volid }) => content !== 'backup' || backups.canRestore(volid))
     .map((volume) => ({
       volid: volume.volid,
+      volume,
       node: volume.node,
       marks: world.data.marksHeldBy(volume),
       isBackup: volume.content === 'backup',

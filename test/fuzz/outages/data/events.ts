@@ -25,6 +25,12 @@ const disksOf = ({ guest, simulator }: PlacedGuest) => simulator.world.data.disk
 const forGuests = (guests: readonly PlacedGuest[], takes: number, happen: (one: PlacedGuest) => unknown): Happening[] =>
   guests.map((one) => ({ to: nameOf(one), takes, happen: () => happen(one) }));
 
+/** By then HA has started its guests, and the alert about a lone host offers its recovery on the spare. */
+function minutesUntilCards({ nodes, world }: PlacedGuest['simulator']): number {
+  if (world.state.ha.resources.size > 0) return 5;
+  return nodes.length === 1 ? 4 : 2;
+}
+
 /** A cluster keeps its quorum, since nothing can be done without. The loss of a node without guests changes nothing. */
 function loseNode(world: DataWorld): Happening[] {
   const candidates = world.nodes.filter(
@@ -36,8 +42,7 @@ function loseNode(world: DataWorld): Happening[] {
   return candidates.map(({ name, simulator }) => ({
     to: name,
     weight: world.guests.some(({ guest }) => guest.node === name && guest.running) ? 4 : 1,
-    // HA has started its guests by then.
-    takes: (simulator.world.state.ha.resources.size > 0 ? 5 : 2) * MINUTE,
+    takes: minutesUntilCards(simulator) * MINUTE,
     happen: () => simulator.unplug(name, 'reset'),
   }));
 }

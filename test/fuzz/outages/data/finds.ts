@@ -96,4 +96,37 @@ export const FINDS: readonly Find[] = [
       ['she acts', 'button ct start 101 in off'],
     ],
   },
+  {
+    fault: 'a restore said only in words that the twin of its backup has other data',
+    site: { is: 'a host and its spare', guests: [{ isVm: true, cover: 'standby copy' }] },
+    steps: [
+      ['a node is lost', 'pve1'],
+      ['a standby copy starts', '101 in off'],
+      ['a node boots', 'pve1'],
+      ['a day passes', 'all'],
+      ['she moves a guest', '101 in spare'],
+      ['she acts', 'button shutdown 101 in off'],
+      ['she acts', 'type ct restore 101'],
+    ],
+  },
+  {
+    fault: 'production was set aside without a word about a disk that its standby lacks',
+    site: { is: 'a host and its spare', guests: [{ cover: 'hourly standby' }] },
+    steps: [
+      ['a disk is added', '101 in off'],
+      ['a standby copy starts', '101 in off'],
+      ['she acts', 'button shutdown 101 in off'],
+    ],
+  },
+  {
+    fault: 'a recovery on a spare said only in words that it skips a newer backup',
+    site: { is: 'a host and its spare', guests: [{ isVm: true, dataDisk: 'in backups', cover: 'hourly standby' }] },
+    steps: [
+      ['a disk is replaced', '101 in spare'],
+      ['two hours pass', 'all'],
+      ['a node is lost', 'pve1'],
+      ['she acts', 'button backup run 101 in spare'],
+      ['she acts', 'button recover off in spare'],
+    ],
+  },
 ];

@@ -153,7 +153,8 @@ test('a sender that goes on copying one disk does not shorten the last changes o
 test.each<[string, Partial<Act>, Breach[]]>([
   ['names only the old disks', { claims: [keptOn('pve1', sinceBackup)] }, ['passes over a newer backup']],
   ['names that backup too', { claims: [keptOn('pve1', sinceBackup), keptInBackup(sinceBackup)] }, []],
-  ['a person has chosen', { isChosen: true }, []],
+  ['the request names', { namesBackup: true, claims: [keptOn('pve1', sinceBackup)] }, []],
+  ['the request names, and whose plan says nothing', { namesBackup: true }, [WITHOUT_DATA]],
 ])('a recovery from an older backup than the newest, which %s', (_, act, expected) => {
   const newer: Holder = { volid: 'nas:backup/2', marks: [mark('scsi0', 1, -60 * DAY, 8 * HOUR)], isBackup: true };
   const before = stateOf([newer, oldSystem], [copyOn([oldSystem], { isRunning: false })]);

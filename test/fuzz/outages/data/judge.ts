@@ -29,6 +29,8 @@ export interface Act {
   readonly hasFailed?: boolean;
   /** A person has chosen this twin or this version of the guest. */
   readonly isChosen?: boolean;
+  /** The request names the backup to take. Its plan must still say where the rest is. */
+  readonly namesBackup?: boolean;
   readonly destroys?: readonly number[];
 }
 
@@ -162,20 +164,21 @@ export class DataJudge {
     return violationsOf(act, [
       ['leaves a guest without a disk', marksWithout(marksOf(lacking), declared)],
       ['leaves a guest without data that survives', marksWithout(missing, declared)],
-      ['passes over a newer backup', marksWithout(this.#inNewerBackups(missing, copies), backedUp)],
+      [
+        'passes over a newer backup',
+        act.namesBackup ? [] : marksWithout(this.#inNewerBackups(missing, copies), backedUp),
+      ],
       ['declares too long a period', joinMarks(excess)],
     ]);
   }
 
-  /**
-   * A guest that has nothing but what backups hold could have come back with all that they hold. That the rest is on its
-   * old disks too is true, and no excuse.
-   */
+  /** A guest that gets new disks could have had all that backups hold. That its old disks have the rest too is no excuse. */
   #inNewerBackups(missing: Marks, copies: readonly GuestCopy[]): Marks {
-    const saved = marksInBackups(this.#state.holders);
-    const had = marksUntil(marksOfCopies(copies), this.#state.at);
-    if (marksWithout(had, saved).length > 0) return [];
-    return marksBetween(marksInBoth(missing, saved), endOf(had) + MOST_EXCESS, Infinity);
+    const { at, holders } = this.#state;
+    const isNew = ({ volume }: GuestDisk) => !holders.some((holder) => holder.volume === volume);
+    if (!copies.some(({ disks }) => disks.some(isNew))) return [];
+    const end = endOf(marksUntil(marksOfCopies(copies), at));
+    return marksBetween(marksInBoth(missing, marksInBackups(holders)), end + MOST_EXCESS, Infinity);
   }
 
   /** Whoever takes one disk out of a guest has decided that it goes on without that data. */
@@ -218,20 +221,23 @@ function marksMeantBy(claim: SoleCopyClaim, holders: readonly Holder[], after: D
     (holder.isBackup ?? false) === (fate === 'backed-up') &&
     (node === undefined || (holder.node ?? node) === node) &&
     (!isVolid || holder.volid === disk);
-  const all = ofGuest(marksOf(holders.filter(isNamed)), vmid);
-  const marks = all.filter((mark) => isVolid || (disk ?? mark.disk) === mark.disk);
+  const ofEach = holders
+    .filter(isNamed)
+    .map(({ marks }) => ofGuest(marks, vmid).filter((mark) => isVolid || (disk ?? mark.disk) === mark.disk));
+  const marks = joinMarks(ofEach);
   return isWhole
     ? marks
-    : marksBetween(marks, (since ?? startOfLastChanges(marks, after)) - TOLERANCE, until + TOLERANCE);
+    : marksBetween(marks, (since ?? startOfLastChanges(ofEach, after)) - TOLERANCE, until + TOLERANCE);
 }
 
 /**
- * Without a time, the last changes follow the state that the guest has gone on from. There must be such a state. Each disk
- * has its own end, since a sender may go on copying one of them after the twins have parted.
+ * Without a time, the last changes follow the state that the guest has gone on from. There must be such a state. Each volume
+ * has its own: one may be of the other twin, or a sender may go on copying it after the twins have parted.
  */
-function startOfLastChanges(marks: Marks, { copies, holders }: DataState): number {
+function startOfLastChanges(ofVolumes: readonly Marks[], { copies, holders }: DataState): number {
   const ends = [...copies.map((copy) => marksOfCopies([copy])), marksInBackups(holders)]
-    .flatMap((other) => [...Map.groupBy(marksInBoth(marks, other), ({ disk }) => disk).values()])
+    .flatMap((other) => ofVolumes.map((marks) => marksInBoth(marks, other)))
+    .filter((shared) => shared.length > 0)
     .map(endOf);
   return Math.min(...ends);
 }

@@ -105,7 +105,7 @@ export class Person {
 
   async #actOf({ card, request }: Outcome, traits: Partial<Act>): Promise<Act | undefined> {
     if (!request || (await this.#world.running.store.steps(request.id)).length === 0) return undefined;
-    const { command, plan, state } = request;
+    const { command, options, plan, state } = request;
     const ofDangers = plan.risks.flatMap(({ claims = [] }) => claims);
     const ofFacts = plan.observations.flatMap(({ claims = [] }) => claims).filter((one) => one.kind === 'sole-copy');
     const changes = changesOfPlan(plan);
@@ -118,6 +118,7 @@ export class Person {
       claims: [...ofDangers, ...ofFacts, ...ofSteps],
       isGreen: state === 'done' && card.tone === 'good',
       hasFailed: state !== 'done',
+      namesBackup: String(options['from']).includes(':backup/'),
       destroys: changes.flatMap((change) => (change.kind === 'destroy' ? change.vmid : [])),
       ...traits,
       isChosen: traits.isChosen || (command.endsWith('start') && this.#chosen.has(deed)),

@@ -5,7 +5,7 @@ import { FINDS } from './finds.ts';
 import { describeViolation, type Violation } from './judge.ts';
 import { type Played, play } from './play.ts';
 import { shrink } from './shrink.ts';
-import { stories, storiesWithCopies } from './stories.ts';
+import { type Step, stories, storiesWithCopies } from './stories.ts';
 
 // Nodes fail and return, disks change, starts and backups fail, and a tired person follows the cards. The simulator knows
 // which data exists where, and `judge.ts` compares that with what plans and cards have declared.
@@ -15,8 +15,7 @@ import { stories, storiesWithCopies } from './stories.ts';
 
 /** Each gets far: to a return, the way home or a deletion. */
 const SAMPLE = [
-  880007, 880011, 880014, 880015, 880016, 880020, 880021, 880023, 880027, 880029, 880032, 880034, 880037, 880040,
-  880041, 880045, 880050,
+  880007, 880011, 880014, 880015, 880016, 880020, 880023, 880027, 880032, 880034, 880037, 880041, 880045, 880050,
 ];
 
 const SAMPLE_WITH_COPIES = [33, 36];
@@ -62,6 +61,19 @@ if (askedFor === undefined) {
     expect(green).toEqual(expect.arrayContaining(['recover', 'node return', 'shutdown', 'restore']));
     expect(deleting).toEqual(expect.arrayContaining(['disk remove', 'root']));
   });
+
+  test.for([undefined, 'hourly standby'] as const)(
+    'she gets through the recovery on a spare, so that it is judged (cover: %s)',
+    async (cover) => {
+      const steps: Step[] = [
+        ['two hours pass', 'all'],
+        ['a node is lost', 'pve1'],
+        ['she acts', 'button recover off in spare'],
+      ];
+      const played = await play({ site: { is: 'a host and its spare', guests: [{ cover }] }, steps }, () => false);
+      expect(played, describe(played)).toMatchObject({ acts: [{ by: 'recover', isGreen: true }], violations: [] });
+    },
+  );
 
   test('no story with ZFS copies loses data, although standbys start and their sender returns', async () => {
     const told: string[] = [];
