@@ -3,7 +3,7 @@ import { keptOn } from '../../../src/core/chat/sole-copies.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { throwRefusal } from '../../../src/core/failure.ts';
-import { contentsBesideGuest, keptContentsStep } from '../../../src/core/old-disks/contents.ts';
+import { contentsBesideGuest, keptContentsStep, readKeptContents } from '../../../src/core/old-disks/contents.ts';
 import { findKeptDisks, type KeptDisks } from '../../../src/core/old-disks/find-kept.ts';
 import { findKeptConfig } from '../../../src/core/old-disks/read.ts';
 import { startStep } from '../../../src/core/operations/guest/power.ts';
@@ -21,7 +21,7 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { isSameVolume } from '../../../src/core/pve/volume-use.ts';
 import { isAttachedDisk } from '../../../src/core/pve/volumes.ts';
-import { readSetAside, type SetAside } from '../../../src/core/store/set-aside.ts';
+import { readSetAside, type SetAside, setAsideKey } from '../../../src/core/store/set-aside.ts';
 import { formatDayNear } from '../../../src/core/text/format.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { setupOfLostGuest } from './guest-config.ts';
@@ -94,6 +94,7 @@ export async function planFromKeptDisks(
 
   const until = previous?.intent.until ?? (await outage(from))?.aliveAt ?? whileOff.since;
   const present = setAsideOf(reader.name, guest, lost, until);
+  const ofKept = (await readKeptContents(context.kept)).get(setAsideKey(aside));
   const time = formatDayNear(toMs(aside.until), clock.now(), zone);
   const copied = copiesIntent(guest, aside.until, context);
   return {
@@ -124,7 +125,7 @@ export async function planFromKeptDisks(
     steps: [
       ...pauses,
       ...swapSteps(present, { ...aside, digest: file.digest }, aside, whileOff),
-      keptContentsStep(present, contentsBesideGuest(setup.volumes, old.volumes, aside.until)),
+      keptContentsStep(present, contentsBesideGuest(setup.volumes, old.volumes, aside.until, ofKept)),
       { ...startStep({ ...guest, node: to }), whileOff },
     ],
   };

@@ -60,14 +60,18 @@ export function contentsBesideBackup(
 
 /**
  * The guest goes on with `successors` instead of `volumes`. A disk that it lacks there lives on nowhere, and one that
- * backups leave out was restored empty. Volids tell nothing, since each node numbers its disks by itself.
+ * backups leave out was restored empty. Volids tell nothing, since each node numbers its disks by itself. A successor
+ * that no backup held either, as `ofSuccessors` records, has nothing in common with the disk that shares its key.
  */
 export function contentsBesideGuest(
   volumes: readonly Volume[],
   successors: readonly Volume[],
   since: number | undefined,
+  ofSuccessors?: KeptContents,
 ): KeptContents {
-  const saved = successors.filter((disk) => holdsData(disk) && !disk.notBackedUp);
+  const saved = successors.filter(
+    (disk) => holdsData(disk) && !disk.notBackedUp && !ofSuccessors?.unsaved.includes(disk.volid),
+  );
   const hasSuccessor = (disk: Volume) =>
     saved.some(({ key, mountpoint }) => key === disk.key && mountpoint === disk.mountpoint);
   const unsaved = volumes.filter(holdsData).filter((disk) => disk.notBackedUp || !hasSuccessor(disk));

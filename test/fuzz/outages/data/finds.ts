@@ -114,6 +114,7 @@ export const FINDS: readonly Find[] = [
     site: { is: 'a host and its spare', guests: [{ cover: 'hourly standby' }] },
     steps: [
       ['a disk is added', '101 in off'],
+      ['she moves a guest', '101 in spare'],
       ['a standby copy starts', '101 in off'],
       ['she acts', 'button shutdown 101 in off'],
     ],
@@ -127,6 +128,20 @@ export const FINDS: readonly Find[] = [
       ['a node is lost', 'pve1'],
       ['she acts', 'button backup run 101 in spare'],
       ['she acts', 'button recover off in spare'],
+    ],
+  },
+  {
+    fault: 'a disk that no backup holds was offered for deletion, since an old one had its key',
+    site: { is: 'a cluster', guests: [{ isVm: true }], onlyRootDeletes: true },
+    steps: [
+      ['a disk is added', '101 in off'],
+      ['a node is lost', 'pve1'],
+      ['she acts', 'button vm recover 101 in off'],
+      ['she acts', 'start 101 in off'],
+      ['a disk is added', '101 in off'],
+      ['a node boots', 'pve1'],
+      ['she acts', 'type ct recover 101'],
+      ['she deletes what a card offers to delete', 'paste on pve2'],
     ],
   },
 ];

@@ -107,7 +107,8 @@ export class Person {
     if (!request || (await this.#world.running.store.steps(request.id)).length === 0) return undefined;
     const { command, options, plan, state } = request;
     const ofDangers = plan.risks.flatMap(({ claims = [] }) => claims);
-    const ofFacts = plan.observations.flatMap(({ claims = [] }) => claims).filter((one) => one.kind === 'sole-copy');
+    const facts = (plan.members ?? [plan]).flatMap(({ observations }) => observations);
+    const ofFacts = facts.flatMap(({ claims = [] }) => claims).filter((one) => one.kind === 'sole-copy');
     const changes = changesOfPlan(plan);
     const deed = `${command} ${plan.target.id} in ${plan.cluster}`;
     if (traits.isChosen) this.#chosen.add(deed);

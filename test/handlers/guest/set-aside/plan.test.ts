@@ -123,3 +123,14 @@ test.each<[string, SetAsideRequest, Given[], object]>([
   const dangers = plan.risks?.map(({ code }) => code);
   expect({ ...plan, shutdown: step('shutdown'), disable: step('disable'), dangers }).toMatchObject(expected);
 });
+
+test.each<[string, Twin['diskKeys'], string[]]>([
+  ['lacks a disk', ['rootfs'], ['mp0']],
+  ['has all disks', ['rootfs', 'mp0'], []],
+  ['does not answer', undefined, []],
+])('beside a twin that %s, the plan names the disks that stay behind whole', async (_, diskKeys, expected) => {
+  const dataDisk = disks(103, { mp0: 'local-zfs:subvol-103-disk-1,mp=/srv,backup=1' });
+  const { risks = [] } = await planned(twin('here', { diskKeys }), open, dataDisk);
+  expect(risks.flatMap(({ claims = [] }) => claims.flatMap(({ disk }) => disk ?? []))).toEqual(expected);
+  expect(risks[0]?.says.includes('Its twin lacks mp0.')).toBe(expected.length > 0);
+});

@@ -47,3 +47,8 @@ test.each<[string, Record<string, string>, Record<string, string>, string[]]>([
 ])('of the disks that a guest leaves behind, an only copy is %s', (_, left, now, unsaved) => {
   expect(contentsBesideGuest(parseGuestSetup(left).volumes, parseGuestSetup(now).volumes, 5)).toEqual({ since: 5, unsaved });
 });
+
+test('a disk is an only copy too if the one that takes its key was in no backup', () => {
+  const { volumes: both } = parseGuestSetup(SAVED);
+  expect(contentsBesideGuest(both, both, 5, { unsaved: [DATA] })).toEqual({ since: 5, unsaved: [DATA] });
+});
