@@ -1,7 +1,7 @@
 import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { contentsBesideBackup, keptContentsStep } from '../../../src/core/old-disks/contents.ts';
+import { contentsBesideBackup, contentsBesideGuest, keptContentsStep } from '../../../src/core/old-disks/contents.ts';
 import { reattachDiskStep } from '../../../src/core/operations/disk/reattach.ts';
 import { setConfigKey, settingsParams } from '../../../src/core/operations/guest/config.ts';
 import { startStep } from '../../../src/core/operations/guest/power.ts';
@@ -32,6 +32,8 @@ export interface RestoreStepsFrame {
   readonly staysIgnored?: boolean | undefined;
   /** A ZFS copy has some of what only the old disks would have otherwise. */
   readonly isCopied?: true | undefined;
+  /** The backup is of disks that the guest has left, so it holds none of the present ones. */
+  readonly isOfOtherDisks?: boolean;
   /** These steps come right before the start. */
   readonly beforeStart?: readonly PlannedStep[] | undefined;
 }
@@ -45,7 +47,16 @@ export type StepsChoice = Pick<
 export function recoveryRestoreSteps(
   guest: Guest,
   chosen: StepsChoice,
-  { aside, setAsideOn, whileOff, beforeStart = [], isCopied, mayNotStart, staysIgnored }: RestoreStepsFrame,
+  {
+    aside,
+    setAsideOn,
+    whileOff,
+    beforeStart = [],
+    isCopied,
+    isOfOtherDisks,
+    mayNotStart,
+    staysIgnored,
+  }: RestoreStepsFrame,
   context: Pick<PlanContext, 'asker' | 'zone'>,
 ): readonly PlannedStep[] {
   const { archived, backup, drives, lacks, lost, oldDriveRemoval, place, reattached } = chosen;
@@ -59,6 +70,7 @@ export function recoveryRestoreSteps(
   const lack = lacks.length > 0 && { lacks };
   const contents = keptContentsStep(aside, {
     ...contentsBesideBackup(kept, backup, archived),
+    ...(isOfOtherDisks && contentsBesideGuest(kept, [], backup.at)),
     ...lack,
     ...(isCopied && { isCopied }),
     ...(staysIgnored && { isIgnoredByHa: true }),

@@ -144,4 +144,31 @@ export const FINDS: readonly Find[] = [
       ['she deletes what a card offers to delete', 'paste on pve2'],
     ],
   },
+  {
+    fault: 'a VM came home without a word about the disk that its twin never had',
+    site: { is: 'a host and its spare', guests: [{ isVm: true }] },
+    steps: [
+      ['a disk is added', '101 in off'],
+      ['a standby copy starts', '101 in off'],
+      ['she acts', 'button shutdown 101 in off'],
+      ['she moves a guest', '101 in spare'],
+      ['she acts', 'button restore 101 in off'],
+    ],
+  },
+  {
+    fault: 'old disks were offered for deletion with the time of a backup that was made of other disks',
+    site: { is: 'a cluster', guests: [{}], onlyRootDeletes: true },
+    steps: [
+      ['a node is lost', 'pve1'],
+      ['she acts', 'button ct recover 101 in off'],
+      ['a day passes', 'all'],
+      ['a node boots', 'pve1'],
+      ['she acts', 'type ct recover 101'],
+      ['she acts', 'paste on pve2'],
+      ['a node is lost', 'pve1'],
+      ['she acts', 'button ct recover 101 in off'],
+      ['a node boots', 'pve1'],
+      ['she deletes what a card offers to delete', 'paste on pve1'],
+    ],
+  },
 ];

@@ -106,9 +106,9 @@ export class DataJudge {
     if (act.isGreen && !act.isChosen)
       for (const vmid of this.#current.keys()) violations.push(...this.#judgeWhatIsLeft(vmid, act, declared, state));
     this.#givenUp = joinMarks([this.#givenUp, declaredAs('deleted')]);
-    // What a move has backed up must still arrive, and what a running twin has is not left yet.
+    // What a move has backed up must still arrive, and what a running guest has is not left, or no longer.
     const inUse = marksOfCopies(state.copies.filter(({ isRunning }) => isRunning));
-    this.#knownToBeLeft = joinMarks([this.#knownToBeLeft, marksWithout(declared.kept, inUse)]);
+    this.#knownToBeLeft = marksWithout(joinMarks([this.#knownToBeLeft, declared.kept]), inUse);
     this.accept(state);
     return violations;
   }

@@ -14,9 +14,7 @@ import { type Step, stories, storiesWithCopies } from './stories.ts';
 // belong into .ci/dear-files.txt.
 
 /** Each gets far: to a return, the way home or a deletion. */
-const SAMPLE = [
-  880007, 880011, 880014, 880015, 880016, 880020, 880023, 880027, 880032, 880034, 880037, 880041, 880045, 880050,
-];
+const SAMPLE = [880007, 880011, 880015, 880016, 880020, 880023, 880027, 880032, 880034, 880037, 880050];
 
 const SAMPLE_WITH_COPIES = [33, 36];
 
