@@ -1,4 +1,5 @@
 import type { Fact } from '../../../src/core/chat/card.ts';
+import { keptOn } from '../../../src/core/chat/sole-copies.ts';
 import type { Guest, GuestDetail, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { refusingAs, throwRefusal } from '../../../src/core/failure.ts';
@@ -147,7 +148,7 @@ export async function planForNodeWithoutDisks(
       ],
       risks: [
         ...lostChangesDangers({ ...chosen, taken: copy }, { vmid, node: from }, context),
-        ...newerDataDangers(mayBeNewer),
+        ...newerDataDangers(vmid, mayBeNewer),
       ],
       steps: thenCheckOldCopies(steps, mayBeNewer, [vmid]),
       locks: [...new Set([guestLock(reader.name, vmid), ...held.locks])],
@@ -218,8 +219,8 @@ async function foreignDiskFacts({ vmid, volumes }: GuestDetail, to: string, { ev
     .map(({ volid }): Fact => ({ label: `It starts only if ${to} also has`, value: volid, stands: 'among-dangers' }));
 }
 
-function newerDataDangers(nodes: readonly string[]): readonly PlanDanger[] {
+function newerDataDangers(vmid: number, nodes: readonly string[]): readonly PlanDanger[] {
   if (nodes.length === 0) return [];
   const says = `${nodes.join(' or ')} may have newer data. A later move of the guest there overwrites it.`;
-  return [{ code: 'newer-copy', says }];
+  return [{ code: 'newer-copy', says, claims: nodes.map((node) => keptOn(node, { vmid })) }];
 }

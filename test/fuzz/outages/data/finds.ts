@@ -171,4 +171,15 @@ export const FINDS: readonly Find[] = [
       ['she deletes what a card offers to delete', 'paste on pve1'],
     ],
   },
+  {
+    fault: 'a guest that HA had stranded went back to its first node, and only words said where its newer data is',
+    site: { is: 'a cluster', guests: [{ isVm: true, cover: 'replica and HA' }] },
+    steps: [
+      ['a node is lost', 'pve1'],
+      ['she acts', 'button replication keep in off'],
+      ['a node boots', 'pve1'],
+      ['a node is lost', 'pve2'],
+      ['she acts', 'button vm recover 101 in off'],
+    ],
+  },
 ];

@@ -67,8 +67,10 @@ export class DataJudge {
   readonly #current = new Map<number, Marks>();
   /** The disks that a guest had when it was last in a cluster. */
   readonly #disksByPlace = new Map<string, readonly GuestDisk[]>();
-  /** Plans or people have said that the guests go on without these. */
+  /** Plans have said that the guests go on without these. */
   #knownToBeLeft: Marks = [];
+  /** People have taken the disks with these out of a guest, or out of its standby. */
+  #detached: Marks = [];
   /** Replication may delete much later what a plan has declared. That does not cover the changes of a later outage. */
   #givenUp: Marks = [];
 
@@ -83,7 +85,7 @@ export class DataJudge {
       const copies = this.#copiesThatCount(vmid, state);
       this.#current.set(vmid, copies.length > 0 ? marksOfCopies(copies) : this.#expectedOf(vmid, state));
     }
-    this.#knownToBeLeft = joinMarks([this.#knownToBeLeft, ...state.copies.map((copy) => this.#detachedFrom(copy))]);
+    this.#detached = joinMarks([this.#detached, ...state.copies.map((copy) => this.#detachedFrom(copy))]);
     for (const copy of state.copies) if (copy.disks.length > 0) this.#disksByPlace.set(placeOf(copy), copy.disks);
     this.#state = state;
   }
@@ -156,7 +158,7 @@ export class DataJudge {
     if (copies.length === 0) return [];
     const declared = joinMarks([kept, backedUp]);
     const surviving = marksInBoth(this.#expectedOf(vmid, after), marksOf(after.holders));
-    const missing = marksWithout(surviving, joinMarks([marksOfCopies(copies), this.#knownToBeLeft]));
+    const missing = marksWithout(surviving, joinMarks([marksOfCopies(copies), this.#knownToBeLeft, this.#detached]));
     const claims = ofGuest(act.claims, vmid).filter(({ fate }) => fate !== 'deleted');
     const namedDisks = claims.filter(({ isWhole }) => isWhole).map(({ disk }) => disk);
     const lacking = copies.flatMap((copy) => this.#disksLackedBy(copy)).filter(({ key }) => !namedDisks.includes(key));
