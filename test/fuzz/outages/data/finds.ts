@@ -173,13 +173,33 @@ export const FINDS: readonly Find[] = [
   },
   {
     fault: 'a guest that HA had stranded went back to its first node, and only words said where its newer data is',
-    site: { is: 'a cluster', guests: [{ isVm: true, cover: 'replica and HA' }] },
+    site: {
+      is: 'a cluster',
+      guests: [
+        { isVm: true, cover: 'replica and HA' },
+        { isVm: true, dataDisk: 'left out', cover: 'replica and HA' },
+      ],
+    },
     steps: [
       ['a node is lost', 'pve1'],
+      ['she acts', 'button vm recover 102 in off'],
       ['she acts', 'button replication keep in off'],
       ['a node boots', 'pve1'],
       ['a node is lost', 'pve2'],
-      ['she acts', 'button vm recover 101 in off'],
+      ['she acts', 'start 102 in off'],
+      ['she acts', 'button vm recover 102 in off'],
+    ],
+  },
+  {
+    fault: 'a card started the old copy at home without a word, while its twin was on its way there',
+    site: { is: 'a host and its spare', guests: [{}] },
+    steps: [
+      ['a node is lost', 'pve1'],
+      ['a standby copy starts', '101 in off'],
+      ['a start will fail', '101 in off'],
+      ['a node boots', 'pve1'],
+      ['she moves a guest', '101 in spare'],
+      ['she acts', 'button ct start 101 in off'],
     ],
   },
 ];
