@@ -2,6 +2,7 @@ import { worded } from '../../../core/alerts/advice.ts';
 import type { GuestName } from '../../../core/alerts/news.ts';
 import type { CardText, CommandOffer } from '../../../core/chat/card.ts';
 import { cardText, cardTextAsString } from '../../../core/text/card-text.ts';
+import { inDetails } from '../../../core/text/folded.ts';
 import { timePart } from '../../../core/text/parts.ts';
 import { twinsAlertKey } from '../../../core/twins/accepted.ts';
 import type { StaleTwin } from '../../../core/twins/stale.ts';
@@ -95,20 +96,44 @@ function wordPairs(pairs: Pairs, cluster: string, introduced: string, other: str
   return worded(title, lines, { id: 'stop-one', says, needs: [] });
 }
 
-/** Guests that have the same times to the minute, as after a boot, share a line. */
+/** Guests that have the same times to the minute, as after a boot, share a line. Of several lines, the card has a summary. */
 function describeUndecided(pairs: Pairs, places: Readonly<Record<StaleTwin, string>>, zone: string): CardText[] {
-  const describe = ({ times }: RunningPair, place: StaleTwin) => {
-    const { aloneAt, restoredAt } = times[place];
-    const restored = restoredAt ? cardText`restored ${timePart(restoredAt, zone)}` : 'no restore seen';
-    const alone = aloneAt ? cardText`last ran alone ${timePart(aloneAt, zone)}` : 'not seen running alone';
+  const describe = (some: readonly RunningPair[], place: StaleTwin) => {
+    const when = (event: keyof TwinTimes) =>
+      describeTimes(
+        some.flatMap(({ times }) => times[place][event] ?? []),
+        zone,
+      );
+    const [restoredAt, aloneAt] = [when('restoredAt'), when('aloneAt')];
+    const restored = restoredAt ? cardText`restored ${restoredAt}` : 'no restore seen';
+    const alone = aloneAt ? cardText`last ran alone ${aloneAt}` : 'not seen running alone';
     return cardText`In ${places[place]}: ${restored}, ${alone}.`;
   };
-  const ofBoth = (pair: RunningPair) => cardText`${describe(pair, 'here')} ${describe(pair, 'there')}`;
+  const ofBoth = (some: readonly RunningPair[]) => cardText`${describe(some, 'here')} ${describe(some, 'there')}`;
   const undecided = pairs.filter(({ stale }) => !stale);
-  return [...Map.groupBy(undecided, (pair) => cardTextAsString(ofBoth(pair))).values()].map((alike) => {
-    const guests = alike.map(({ guest }) => guest);
-    return cardText`${guestList(guests)}. ${ofBoth(alike[0]!)}`;
-  });
+  const linesBy = (keyOf: (pair: RunningPair) => string) =>
+    [...Map.groupBy(undecided, keyOf).values()].map(
+      (alike) => cardText`${guestList(alike.map(({ guest }) => guest))}. ${ofBoth(alike)}`,
+    );
+  const exact = linesBy((pair) => cardTextAsString(ofBoth([pair])));
+  const summary = linesBy(orderOfEvents);
+  return summary.length < exact.length ? [...summary, ...exact.map(inDetails)] : exact;
+}
+
+/** Guests may share a summary if the same was seen of them, and in the same order, since that is what people choose by. */
+function orderOfEvents({ times: { here, there } }: RunningPair): string {
+  const events = Object.entries([here.restoredAt, here.aloneAt, there.restoredAt, there.aloneAt]);
+  const seen = events.flatMap(([event, at]) => (at === undefined ? [] : { event, at }));
+  return seen
+    .toSorted((a, b) => a.at - b.at)
+    .map(({ event }) => event)
+    .join();
+}
+
+function describeTimes(times: readonly number[], zone: string): CardText | undefined {
+  if (times.length === 0) return undefined;
+  const [first, last] = [Math.min(...times), Math.max(...times)].map((at) => cardText`${timePart(at, zone)}`);
+  return cardTextAsString(first!) === cardTextAsString(last!) ? first : cardText`between ${first!} and ${last!}`;
 }
 
 /**

@@ -1,4 +1,7 @@
 import { expect, test } from 'vitest';
+import type { Card, CardText } from '../../../../../src/core/chat/card.ts';
+import { cardTextAsString } from '../../../../../src/core/text/card-text.ts';
+import { withLinesFolded } from '../../../../../src/core/text/folded.ts';
 import { type RunningPair, troubleOfPairs } from '../../../../../src/monitoring/conditions/twins/news.ts';
 
 const NO_TIMES = { restoredAt: undefined, aloneAt: undefined };
@@ -36,6 +39,22 @@ test('without a verdict, the card has the times of both, and two buttons that lo
     ['Set aside the copies in prod', undefined],
     ['Set aside the copies in the other cluster', undefined],
   ]);
+});
+
+test('guests whose twins ran alone in the same order share a line, and Details has the times of each', () => {
+  const alone = (vmid: number, here: number, there: number) =>
+    pair(vmid, { times: { here: { ...NO_TIMES, aloneAt: here * 60 }, there: { ...NO_TIMES, aloneAt: there * 60 } } });
+  const trouble = troubleOfPairs([alone(101, 10, 18), alone(102, 10, 19), alone(103, 30, 20)], 'prod', 'UTC');
+  const { lines = [], details = [] } = withLinesFolded<Pick<Card, 'lines' | 'details'>>({ lines: trouble.lines });
+  const times = (all: readonly CardText[]) =>
+    all.map((line) =>
+      cardTextAsString(line)
+        .match(/g\d+|between|\d\d:\d\d/g)
+        ?.join(' '),
+    );
+
+  expect(times(lines).slice(2, 4)).toEqual(['g101 g102 00:10 between 00:18 00:19', 'g103 00:30 00:20']);
+  expect(times(details)).toEqual(['g101 00:10 00:18', 'g102 00:10 00:19', 'g103 00:30 00:20']);
 });
 
 test('pairs that were found running have a quiet alert of their own', () => {
