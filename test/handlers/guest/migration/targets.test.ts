@@ -30,7 +30,7 @@ describe('where a guest can go', () => {
       node: 'ovh3',
       against: [
         {
-          why: '103-0 has not run from ovh1 yet, so moving it there deletes what only ovh3 has',
+          why: 'its replication has not run from ovh1 yet, so moving it there deletes what only ovh3 has',
           next: ['if nobody needs that, replicate it first: ', { says: '{root}replication enable job:103-0' }],
         },
       ],
@@ -38,7 +38,7 @@ describe('where a guest can go', () => {
     expect(all.at(-1)).not.toHaveProperty('replica');
     world.broken = { replicationState: 'timeout' };
     expect(why(await places(103, {}, world), 'ovh3')).toEqual([
-      'ovh1 does not report whether 103-0 has run from there, so ovh3 may have data that is nowhere else',
+      'ovh1 does not report whether its replication has run from there, so ovh3 may have data that is nowhere else',
     ]);
   });
 
