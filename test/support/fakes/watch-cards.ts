@@ -96,7 +96,9 @@ ChatReceiver.prototype.command = function (ask) {
   const kind = `command ${commandIn('text' in ask.input ? ask.input.text : ask.input.command) ?? 'that is unknown'}`;
   const reply: typeof ask.reply = (card, key) => {
     // Every command that this set-up cannot do gets the same card.
-    const ownKind = card.title.includes(' NOT POSSIBLE here') ? 'refusal by the set-up' : kind;
+    let ownKind = card.title.includes(' NOT POSSIBLE here') ? 'refusal by the set-up' : kind;
+    // So does a line that asks for what no command does, whichever command it begins with.
+    if (card.title === 'Bascule cannot do that') ownKind = 'command that is unknown';
     // A card with a key comes from the outbox.
     if (key === undefined) check(card, ownKind, { isAnswer: true });
     return ask.reply(card, key);

@@ -24,7 +24,11 @@ function neighboursOf(differences: Site, records: readonly { shelf: string }[] =
   const of = (name: string) => ({ ...USUAL, ...site[name] });
   const readerOf = (name: string) => ({
     guests: async () => of(name).now,
-    guestDetail: async (guest: object) => ({ networks: [{ name: 'eth0', bridge: 'vmbr0', mac: MAC }], ...guest }),
+    guestDetail: async (guest: object) => ({
+      networks: [{ name: 'eth0', bridge: 'vmbr0', mac: MAC }],
+      volumes: [],
+      ...guest,
+    }),
   });
   return new BackupNeighbours({
     clusters: Object.keys(site).map((name) => ({ name, reader: () => readerOf(name) })),
