@@ -225,7 +225,7 @@ export function withoutRefusedOffers<C extends CardWithOffers>(card: C, judge: J
 type Refusal = ReturnType<typeof describeRefusal>;
 
 function describeRefusal({ command, options }: Use, { why, next, needs, rootLines }: PlainFailure) {
-  const subject = [command, options['vmid'] ?? options['job'] ?? []].flat().join(' ');
+  const subject = [command, options['vmid'] ?? options['job'] ?? options['node'] ?? []].flat().join(' ');
   // A step that may need a node could go against an order to keep that node off.
   const safeNext = needs?.length === 0 ? next : undefined;
   const remedy = rootLines === undefined ? safeNext : `type ${subject} for the lines that root can use`;

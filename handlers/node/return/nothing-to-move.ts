@@ -1,6 +1,6 @@
 import { throwRefusal } from '../../../src/core/failure.ts';
 import { goBackAdvice } from '../../../src/core/old-disks/offers.ts';
-import { joinLines } from '../../../src/core/text/card-text.ts';
+import { cardTextAsString, joinLines } from '../../../src/core/text/card-text.ts';
 import { describeFact, type ReturnFact, rootBlocksOf } from './facts.ts';
 import { type RoomToMake, wordRoomToMake } from './make-room.ts';
 
@@ -16,20 +16,27 @@ export function refuseEmptyPlan(node: string, left: readonly ReturnFact[], { roo
       why: `${node} is not in maintenance, and has no guests to return`,
       next: 'nothing to do',
     });
-  const why = joinLines([...left.map(describeFact), ...rootBlocksOf(left)]);
+  const why = joinLines(describeOnce(left));
+  const details = rootBlocksOf(left);
   const waiting = left.find(({ stay }) => stay?.goesBack)?.stay;
   if (waiting) {
     const { says, command } = goBackAdvice({ ...waiting.guest, node });
-    throwRefusal('conflict', { why, next: says, offers: [command], needs: [] });
+    throwRefusal('conflict', { why, next: says, details, offers: [command], needs: [] });
   }
   if (room) {
     const { lines, offers } = wordRoomToMake(room);
     const next = joinLines(['make room there.', ...lines]);
-    throwRefusal('conflict', { why: joinLines([why, ...observations.map(describeFact)]), next, offers, needs: [] });
+    const whole = joinLines([why, ...observations.map(describeFact)]);
+    throwRefusal('conflict', { why: whole, next, details, offers, needs: [] });
   }
-  throwRefusal('conflict', {
-    why,
-    next: 'resolve that, then ask again',
-    needs: [],
-  });
+  const next = 'resolve that, then ask again';
+  if (details.length === 0) throwRefusal('conflict', { why, next, needs: [] });
+  const rootLines = details.map(cardTextAsString).join('\n');
+  throwRefusal('conflict', { why, next: `${next}. Details has root’s lines`, details, rootLines, needs: [] });
 }
+
+/** Guests with the same reason share a line. */
+const describeOnce = (facts: readonly ReturnFact[]): string[] =>
+  [...Map.groupBy(facts, ({ value }) => value)].map(([value, alike]) =>
+    describeFact({ label: alike.map(({ label }) => label).join(', '), value }),
+  );
