@@ -83,7 +83,7 @@ const SITES: (keyof typeof OUTCOMES)[] = IS_FULL_RUN
   : ['four-nodes'];
 
 test.concurrent.for(SITES)(
-  'each step of the guide to %s works and is ticked off when it has happened, and the status is green in the end',
+  'each step of the guide to %s works and is ticked off when it has happened, and nothing is broken in the end',
   { timeout: 420_000 },
   async (site, { expect }) => {
     // Only four nodes have HA. If it fenced and recovered between two polls, the bot would see a mere move.
@@ -161,9 +161,11 @@ test.concurrent.for(SITES)(
       const lastStatus = async () => {
         await deliver('/api/say', { person: 'alice', channel: 'ops', input: { text: 'status' } });
         const card = (await cards('alice')).findLast(({ card }) => / up\b.*: cluster demo$/.test(card!.title))?.card;
-        return [card?.tone, card?.title, card?.lines];
+        return JSON.stringify([card?.tone, card?.title, card?.lines]);
       };
-      await expect.poll(lastStatus, { timeout: 120_000, interval: 5000 }).toContain('good');
+      // On two nodes, a guest was restored. Its old disks are a chore, which costs the tick.
+      const calm = site === 'two-nodes' ? /^\["plain".*with 1 open problem.*keeps the old disks/ : /^\["good"/;
+      await expect.poll(lastStatus, { timeout: 120_000, interval: 5000 }).toMatch(calm);
     } finally {
       for (const open of pages.values()) open.close();
       await demo.stop();
