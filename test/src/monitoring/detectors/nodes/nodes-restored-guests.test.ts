@@ -5,6 +5,7 @@ import { HOUR } from '../../../../../src/core/basics/time-units.ts';
 import { cardTextAsString } from '../../../../../src/core/text/card-text.ts';
 import { recoveredGuestsCard } from '../../../../../src/incidents/failover/recovered-card.ts';
 import type { HaContext, NodeOutageMemory } from '../../../../../src/monitoring/detectors/ha/memory.ts';
+import { seeClusterTasks } from '../../../../../src/monitoring/detectors/ha/tasks.ts';
 import { noteGuestsRecoveredByHand } from '../../../../../src/monitoring/detectors/nodes/guests.ts';
 
 const FAILED_AT = Date.parse('2027-01-13T10:00Z') / 1000;
@@ -67,4 +68,33 @@ test.each<[string, object, object[], object[]]>([
   for (const world of worlds)
     noteGuestsRecoveredByHand({ memory, world, at: FAILED_AT + 400 } as unknown as HaContext, 'pve2', open);
   expect(open.recovered ?? []).toMatchObject(recovered);
+});
+
+const START = {
+  type: 'qmstart',
+  id: '101',
+  node: 'pve1',
+  user: 'root@pam',
+  upid: 'UPID:pve1',
+  starttime: FAILED_AT + 60,
+};
+const ended = (status: string) => ({ ...START, status, endtime: FAILED_AT + 70 });
+
+// biome-ignore format: this is a table
+test.each<[string, object[][], string, number | undefined]>([
+  ['still runs is not up, whatever the list of guests says', [[START], [START]], 'running', undefined],
+  ['has worked is up since then, also when the task has left the list', [[START], [ended('OK')], []], 'running', FAILED_AT + 70],
+  ['has left the list before its end was seen is up once it is seen running', [[START], []], 'running', FAILED_AT + 400],
+  ['has failed stays down when the task has left the list', [[ended('no such script')], []], 'stopped', undefined],
+])('a recovered guest whose start %s', (_, lists, status, upAt) => {
+  const open = outageWith({ stillDown: [GUEST] });
+  const memory = { nodes: { pve2: { open } }, jobs: {}, replicas: {}, services: {} };
+  const world = { nodes: {}, guests: { 101: { ...ON_PVE1[101], status } } };
+  const context = { memory, world, at: FAILED_AT + 400 } as unknown as HaContext;
+  for (const tasks of lists) {
+    seeClusterTasks(context, tasks);
+    noteGuestsRecoveredByHand(context, 'pve2', open);
+    open.stillDown = [];
+  }
+  expect(open.recovered?.map((guest) => guest.upAt)).toEqual([upAt]);
 });
