@@ -33,8 +33,8 @@ function assertNoNodePaths({ archived, asRoot, change, present }: PlannedRestore
   const inUse = present?.volumes.filter(({ volid }) => volid.startsWith('/')) ?? [];
   const why = whyNodePathsNeedRoot(change.type, [...inBackup, ...inUse].map(diskLabel));
   if (!why) return;
-  const next = cardText`${asRoot}; or restore a copy without them: ${restoreCommandText(change)}`;
-  throwRefusal('no-privilege', { why, next });
+  const details = [cardText`To restore a copy without them instead: ${restoreCommandText(change)}`];
+  throwRefusal('no-privilege', { why, next: asRoot, details });
 }
 
 /**

@@ -21,7 +21,7 @@ export function nodeListCard(nodes: readonly Node[], guests: readonly Guest[], {
   const unreported = nodes.filter(({ isUnreported }) => isUnreported).map(({ name }) => name);
   if (unreachable.length === 0 && unreported.length > 0)
     return { title: `${total} up, NOT REPORTING: ${unreported.join(', ')}`, tone: 'warning', table, hints };
-  const lines = nodes.flatMap(describeUnknownGuests);
+  const lines = describeUnknownGuests(nodes);
   const allUp = { title: `${total}, all up: cluster ${reader.name}`, table, hints };
   if (unreachable.length === 0)
     return lines.length > 0 ? { ...allUp, tone: 'warning', lines } : { ...allUp, tone: 'good' };

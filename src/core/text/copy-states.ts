@@ -21,7 +21,8 @@ export const guestsOfCopies = (copies: Copies): GuestName[] => [
 export function copyStateLines(copies: Copies, speaker: Speaker = {}): CardText[] {
   const soonestFirst = copies.toSorted((a, b) => (a.dueAt ?? 0) - (b.dueAt ?? 0));
   const groups = Map.groupBy(soonestFirst, ({ node, state, threats, doubt, dueAt }) =>
-    JSON.stringify([node, state, threats, doubt, dueAt === undefined]),
+    // Where the state is unknown, the words name no threat.
+    JSON.stringify([node, state, state === 'unknown' ? threats.length > 0 : threats, doubt, dueAt === undefined]),
   );
   // `groupBy` makes no empty group.
   return [...groups.values()].map((group) => describeCopies(group[0]!, guestsOfCopies(group), speaker));
