@@ -49,9 +49,10 @@ export function groupCard(
   const repeated = sharedError ? [] : rowsWithLongReason(openRows);
   const isRepeated = (row: ProblemRow) => repeated.some((alike) => alike.includes(row));
   const shownRows = openRows.map((row) => {
-    const [name, , ...copy] = row;
+    const [name, reason, ...copy] = row;
     if (sharedError) return [name, 'failed'];
-    return isRepeated(row) ? [name, 'see above', ...copy] : row;
+    const isAbove = isRepeated(row) || (openRows.length === 1 && reason.length >= LONG_REASON);
+    return isAbove && state !== 'resolved' ? [name, 'see above', ...copy] : row;
   });
   const table = membersTable([...shownRows, ...endedRows]);
   if (state === 'resolved' || open.length === 0) return { title: endedGroupTitle(members), lines: [], table };

@@ -152,3 +152,13 @@ test('a long reason that several members have stands once, and Details has the f
   expect(table?.rows.map(([, state]) => state)).toEqual(['see above', 'see above', 'Guest DOWN: 117']);
   expect(details).toContain(`502: ${reason(28)}`);
 });
+
+test('so does the long reason of the last member that is open', () => {
+  const reason = 'down since Wed 13 Jan 10:27 CET or later: stopped, but should run';
+  const members: News[] = [
+    { ...down(404, 'pve'), facts: { reason } },
+    { ...down(117, 'pve'), phase: 'ends' },
+  ];
+  const { lines, table } = groupCard({ state: 'open' }, members);
+  expect([lines, table?.rows.map(([, state]) => state)]).toEqual([[reason], ['see above', 'OK again']]);
+});
