@@ -14,7 +14,7 @@ export const SHAPE_EXCEPTIONS: Readonly<Record<string, readonly ShapeRule[]>> = 
   'command create': ['steps', 'commands'],
   'command destroy': ['commands'],
   'command migrate': ['steps', 'commands'],
-  'command node drain': ['commands', 'buttons'],
+  'command node drain': ['commands', 'buttons', 'repeats'],
   'command node update': ['steps', 'commands'],
   'command person remove': ['repeats', 'steps'],
   'command rules check': ['commands'],

@@ -11,13 +11,15 @@ type Turn = readonly [line: string, says: RegExp] | 'copies the hook script' | '
 
 const CANNOT_MOVE = /200 zigbee cannot move.*usb0.*102 photos cannot move.*add down:yes/s;
 const LACKS_SCRIPT = /pin-cores.sh' does not exist.*copy that file from pve2/s;
+/** The one step of this card brings the other guests back, so the remedy is in its Details. */
+const LEAVES_GUESTS_AWAY = /pin-cores.sh' does not exist.*Next: .*node return pve2.*\[Details\]/s;
 const DRAINED: readonly Turn[] = ['copies the hook script', ['node drain pve2 down:yes', /^Empty, safe to switch off/]];
 const RETURNED: Turn = ['node return pve2', /^Returned/];
 
 // biome-ignore format: this is a table
 const STORIES: readonly (readonly [string, readonly Turn[]])[] = [
   ['a drain of pve2', [['node drain pve2', CANNOT_MOVE], ['node drain pve2 down:yes', LACKS_SCRIPT], ...DRAINED, RETURNED]],
-  ['an update of pve2', [['node update pve2', CANNOT_MOVE], ['node update pve2 down:yes', LACKS_SCRIPT], 'copies the hook script', RETURNED, ['node update pve2 down:yes', /^Updated/]]],
+  ['an update of pve2', [['node update pve2', CANNOT_MOVE], ['node update pve2 down:yes', LEAVES_GUESTS_AWAY], 'copies the hook script', RETURNED, ['node update pve2 down:yes', /^Updated/]]],
   ['a reboot of pve2', [['node reboot pve2', /HA runs 107 shop.*node drain/s], ...DRAINED, ['node reboot pve2', /^Rebooted/], RETURNED]],
   ['a shutdown of pve2', [['node shutdown pve2', /HA runs 107 shop.*node drain/s], ...DRAINED, ['node shutdown pve2', /off|down/i], 'switches pve2 on', RETURNED]],
   ['a reboot of the node of the NAS', [['node reboot pve1', /206 filer.*add down:yes/s], ['node reboot pve1 down:yes', /^Rebooted/]]],
