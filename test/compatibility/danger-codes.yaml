@@ -61,3 +61,5 @@
 0.15.0: [backup-failed-test]
 
 0.16.0: [backup-into-itself, backup-on-root-disk, backups-unencrypted, runs-twice]
+
+0.17.0: [sender-returns]
