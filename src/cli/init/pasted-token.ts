@@ -1,6 +1,7 @@
 /** People paste an API token with blanks, quotes and line breaks, or with all that the terminal has shown. */
 
-const ID = String.raw`([^\s:/!=@"'│|,{}]+@[^\s:/!=@"'│|,{}]+![A-Za-z][\w.-]*)`;
+const NAME = /[^\s:/!=@"'│|,{}]+/.source;
+const ID = String.raw`(${NAME}@${NAME}![A-Za-z][\w.-]*)`;
 const SECRET = '([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})';
 
 /**

@@ -43,7 +43,7 @@ export function replicationStateFrom(row: ReplicationStateRow): ReplicationState
   };
 }
 
-const NAMES = String.raw`(?: [\p{L}\p{N}][\p{L}\p{M}\p{N}.'’…-]*)+`;
+const NAMES = /(?: [\p{L}\p{N}][\p{L}\p{M}\p{N}.'’…-]*)+/u.source;
 const SIGNED_MARKER = new RegExp(` *${RUN_MARKER_PATTERN.source}(?: by${NAMES}(?:, approved by${NAMES})?)?`, 'u');
 
 /** Separates the run's marker and signature from what people wrote before it, or added behind it in Proxmox. */
