@@ -42,8 +42,17 @@ export async function nextPruningFacts(
   const pruned = backupsToPrune([...stored, made, next], keep, zone);
   if (pruned.length === 0) return [];
   const day = (at: number) => formatDayNear(toMs(at), clock.now(), zone);
-  const names = pruned.map((backup) => (backup === made ? 'this new backup' : `the backup of ${day(backup.at)}`));
+  const days = pruned.filter((backup) => backup !== made).map(({ at }) => day(at));
+  const names = [
+    ...(pruned.includes(made) ? ['this new backup'] : []),
+    ...(days.length > 0
+      ? [`the ${days.length > 1 ? 'backups' : 'backup'} of ${listFirstNames(days, MOST_NAMED)}`]
+      : []),
+  ];
   const job = `${next.job.id} keeps ${describeBackupRetention(keep)}, and runs ${day(next.at)}`;
-  const value = `${listFirstNames(names, MOST_NAMED)} (${job}). To keep one, protect it in Proxmox`;
-  return [{ label: NEXT_PRUNING, value, stands: 'in-summary' }];
+  // Guests share their job but not their backups, so a plan for several of them says the second fact once.
+  return [
+    { label: NEXT_PRUNING, value: names.join(' and '), stands: 'in-summary' },
+    { label: 'Next job', value: `${job}. To keep a backup, protect it in Proxmox`, stands: 'in-summary' },
+  ];
 }

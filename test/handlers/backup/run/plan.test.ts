@@ -148,16 +148,16 @@ describe('backup run', () => {
 
   // biome-ignore format: this is a table
   test.each<[string, object, RegExp | undefined]>([
-    ['this morning’s, for which the new one stands in', { keep: { daily: 7 } }, /^the backup of Sun \S+ \(nightly keeps 7 daily/],
-    ['the oldest two', { keep: { last: 2 } }, /^the backup of Sun \S+, the backup of Sat \S+ \(/],
-    ['the new one too', { keep: { daily: 7 }, schedule: '23:00' }, /^this new backup, the backup of Sun/],
+    ['this morning’s, for which the new one stands in', { keep: { daily: 7 } }, /^the backup of Sun \S+\nnightly keeps 7 daily, and runs .*protect it/],
+    ['the oldest two', { keep: { last: 2 } }, /^the backups of Sun \S+, Sat \S+\n/],
+    ['the new one too', { keep: { daily: 7 }, schedule: '23:00' }, /^this new backup and the backup of Sun/],
     ['nothing while it has room', { keep: { last: 4 } }, undefined],
     ['nothing if it is disabled', { keep: { last: 1 }, enabled: false }, undefined],
     ['nothing if it never prunes', { keep: { last: 1 }, neverPrunes: true }, undefined],
   ])('names what the next job will prune: %s', async (_, job, expected) => {
     const world = { ...keepingTwo(job), backups: [prunable(103, 11), prunable(103, 35)] };
-    const fact = (await run({}, world)).observations.find(({ label }) => label === 'Pruned by the next job');
-    expect(fact?.value).toEqual(expected && expect.stringMatching(expected));
+    const facts = (await run({}, world)).observations.filter(({ label }) => /next job$/i.test(label));
+    expect(facts.map(({ value }) => value).join('\n')).toMatch(expected ?? /^$/);
   });
 });
 
