@@ -80,10 +80,13 @@ export function judgeOldDisk(evidence: KeptDiskEvidence | GuestlessDiskEvidence)
   };
 }
 
-/** Nothing shows where the data of a twin came from, or whether a standby has run since its last copy. */
-function isUnaccounted({ aside, contents, usedAt }: KeptDiskEvidence): boolean {
+/**
+ * Nothing shows where the data of a twin came from, or whether a standby has run since its last copy. A twin's tasks do
+ * not tell: many a standby got its config from a restore, or was started for a test, and a ZFS job leaves no task.
+ */
+function isUnaccounted({ contents, usedAt }: KeptDiskEvidence): boolean {
   if (contents?.olderStandbyAt !== undefined) return usedAt === undefined;
-  return contents?.mayBeStandby === true && !usedAt?.some((at) => at <= aside.until);
+  return contents?.mayBeStandby === true;
 }
 
 /** The time of an older standby's last copy, unless it has run since. */

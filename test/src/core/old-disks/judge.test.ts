@@ -54,7 +54,7 @@ test.each<[string, KeptDiskEvidence | GuestlessDiskEvidence, OldDiskData, boolea
   ['a twin’s that a ZFS job may have written to', { ...twin, usedAt: [] }, UNKNOWN, false],
   ['such a disk whose tasks are unread', twin, UNKNOWN, false],
   ['such a disk that first ran after the outage', { ...twin, usedAt: [950] }, UNKNOWN, false],
-  ['a twin’s that was restored or ran there', { ...twin, usedAt: [100] }, { ...HOURS, since: undefined }, true],
+  ['such a disk that was once restored or started there', { ...twin, usedAt: [100] }, UNKNOWN, false],
   ['a stalled standby’s', { ...stalled, usedAt: [100] }, { kind: 'older-standby', at: 300 }, true],
   ['such a disk that has run since its last copy', { ...stalled, usedAt: [350] }, { ...HOURS, since: undefined }, true],
   ['such a disk that may have', stalled, UNKNOWN, false],

@@ -114,9 +114,13 @@ test('the backups can be chosen instead, and no card then offers to delete the s
   expect(await alertsOf(world, 'sender-may-return')).toHaveLength(1);
 });
 
-test('of two twins on a spare whose copies are not seen, only the one that was restored there is offered for deletion', async () => {
-  const { world } = await siteWith({ isSeen: false, vmids: [101], standbys: [101] });
+test('on a spare whose copies are not seen, only a twin that no job can have sent is offered for deletion', async () => {
+  const { world, sender } = await siteWith({ isSeen: false, vmids: [101], standbys: [101] });
   await world.restoresInProxmox('spare', 100, { start: false });
+  // Somebody has tried the standby, and the job has written to it again since.
+  await world.power('spare', 101, 'start');
+  await world.power('spare', 101, 'stop');
+  sender.run();
   await world.passes(2);
   await world.dies('prod');
   await world.carriesOut(RECOVER);
