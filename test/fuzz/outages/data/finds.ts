@@ -202,4 +202,16 @@ export const FINDS: readonly Find[] = [
       ['she acts', 'button ct start 101 in off'],
     ],
   },
+  {
+    fault: 'a guest went back to the disks of its twin, and the plan named only the work since those were set aside',
+    site: { is: 'a host and its spare', guests: [{}, { cover: 'hourly standby' }] },
+    steps: [
+      ['she starts a guest', '102 in spare'],
+      ['two hours pass', 'all'],
+      ['she acts', 'button shutdown 102 in spare'],
+      ['she acts', 'button shutdown 102 in off'],
+      ['she acts', 'button restore 102 in spare'],
+      ['she acts', 'type ct recover 102'],
+    ],
+  },
 ];

@@ -87,12 +87,14 @@ test('a stopped guest whose present disks are on the target gets those', async (
 });
 
 test.each([
-  ['an outage', true, setAside().until],
-  ['an earlier way back', false, 5],
-])('on disks that %s has left, the guest lacks its work since they parted', async (_, mayGoHome, since) => {
-  const kept = around({ kept: keeping([setAside({ mayGoHome })], 0, { since: 5, unsaved: [] }) });
+  ['an outage', true, { since: 5 }, setAside().until],
+  ['an earlier way back', false, { since: 5 }, 5],
+  ['a standby', false, { standbyAt: 7 }, 7],
+  ['a twin', false, {}, undefined],
+])('on disks that %s has left, the guest lacks its work since they parted', async (_, mayGoHome, contents, since) => {
+  const kept = around({ kept: keeping([setAside({ mayGoHome })], 0, { ...contents, unsaved: [] }) });
   const danger = (await plan(kept, guest(103, { status: 'running' })))?.risks?.find(
     ({ code }) => code === 'older-copy',
   );
-  expect(danger?.claims).toContainEqual(expect.objectContaining({ since }));
+  expect(danger?.claims?.map((claim) => claim.since)).toEqual([since]);
 });
