@@ -85,7 +85,11 @@ export function outcomesOfMoves(
 
 const isToldByRow = ({ dataLoss }: FailoverNews): boolean => Boolean(dataLoss?.seconds?.[1]) && !dataLoss?.disks;
 
-function outcomeOfFailure(move: FailoverNews, { requests = [] }: PresentPlaces): GuestOutcome {
+/** A request is at work on the guest, so it is too early to say that it has failed or stays down. */
+export const isUnderWay = (guest: GuestName, { requests = [] }: PresentPlaces): boolean =>
+  requests.some(({ plan }) => plan.guests?.some(({ vmid }) => vmid === guest.vmid));
+
+function outcomeOfFailure(move: FailoverNews, present: PresentPlaces): GuestOutcome {
   const { guest, dataLoss, facts } = move;
   if (!isRecoveredByHand(move)) {
     const error: CardText | undefined = facts?.error ? [quoted(facts.error)] : undefined;
@@ -103,15 +107,18 @@ function outcomeOfFailure(move: FailoverNews, { requests = [] }: PresentPlaces):
       why: cardText`${describeWhereDisksAre(guest, missing)}${error ? cardText` ${error}` : ''}`,
     };
   }
-  const isUnderWay = requests.some(({ plan }) => plan.guests?.some(({ vmid }) => vmid === guest.vmid));
-  if (isUnderWay) return { guest, outcome: { is: 'down' } };
+  if (isUnderWay(guest, present)) return { guest, outcome: { is: 'down' } };
   return { guest, outcome: { is: 'did-not-start', on: move.to, wasRestored: dataLoss?.backupAt !== undefined } };
 }
 
 /** `until` names their node, if nothing but its return would start them. */
-export const outcomesOfUnmanaged = (guests: readonly GuestName[], until: string | undefined): GuestOutcome[] =>
+export const outcomesOfUnmanaged = (
+  guests: readonly GuestName[],
+  until: string | undefined,
+  present: PresentPlaces,
+): GuestOutcome[] =>
   guests.map((guest) => ({
     guest,
-    outcome: until ? { is: 'stays-down', until } : { is: 'down' },
+    outcome: until && !isUnderWay(guest, present) ? { is: 'stays-down', until } : { is: 'down' },
     why: 'not managed by HA',
   }));

@@ -3,6 +3,7 @@ import type { News } from '../../../../src/core/alerts/news.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { bold } from '../../../../src/core/text/parts.ts';
 import { incidentOffers } from '../../../../src/incidents/cards/buttons.ts';
+import { outageBody } from '../../../../src/incidents/failover/card.ts';
 import { drawnCard } from '../../../support/fakes/wording.ts';
 import { cardContext, failover, moved, news, of, T, unreachable } from './failover-samples.ts';
 
@@ -144,6 +145,16 @@ test('of a node that somebody shut down it says what that cost, and calls nobody
   expect(lines).toContain('117 wiki stays down until ovh2 is back.');
   expect(lines?.join()).not.toContain('shut down in order');
   expect(details?.join()).toContain('ovh2: off since');
+});
+
+test.each([
+  ['nothing works on it', [], true],
+  ['a request works on another guest', [200], true],
+  ['its recovery runs', [117], false],
+])('a guest whose recovery is refused stays down only if no request may start it: %s', (_, vmids, staysDown) => {
+  const requests = vmids.map((vmid) => ({ plan: { guests: [{ vmid }] } })) as never;
+  const { lines } = outageBody(failover, 'ovh2', 'UTC', { requests, isRecoveryRefused: () => true });
+  expect(lines.map(cardTextAsString).includes('117 wiki stays down until ovh2 is back.')).toBe(staysDown);
 });
 
 const failedWith = (vmid: number, error: string) =>
