@@ -8,6 +8,12 @@ import { RUN_IT } from '../core/text/common-words.ts';
 /** A guided tour of one site. The simulated cluster and the audit show which of its steps are done. */
 export type DemoTour = (simulator: Simulator, audit: Audit) => readonly GuideStep[];
 
+/** The reboot of an update turns a node off too, but shuts it down first. */
+function hasFailed(world: Simulator['world'], name: string): boolean {
+  const { powered, isGoingDown } = world.node(name);
+  return !powered && !isGoingDown;
+}
+
 export const fourNodesTour: DemoTour = (simulator, audit) => [
   ...newContainerSteps(audit),
   ...sshAccessSteps(audit),
@@ -52,7 +58,7 @@ export const untidyTour: DemoTour = ({ world }, audit) => [
     title: 'Turn off pve2',
     about: 'Wait for the alert, which says how each guest can come back.',
     flip: { id: 'pve2', on: false },
-    happened: () => !world.node('pve2').powered,
+    happened: () => hasFailed(world, 'pve2'),
   },
 ];
 
@@ -69,7 +75,7 @@ export const spareTour: DemoTour = ({ world }, audit) => [
     title: 'Turn off virt1',
     about: 'The alert comes after two minutes without an answer.',
     flip: { id: 'virt1', on: false },
-    happened: () => !world.node('virt1').powered,
+    happened: () => hasFailed(world, 'virt1'),
   },
   {
     title: 'Press Recover on spare',
@@ -115,14 +121,13 @@ const worstNightSteps = ({ world }: Simulator, audit: Audit): readonly GuideStep
     title: 'Turn off pve2',
     about: 'pve1 loses quorum. Wait for the alert, which names the guests and what to do.',
     flip: { id: 'pve2', on: false },
-    // A reboot for an update turns the node off too, but empties it first.
-    happened: () => !world.node('pve2').powered && world.guest(101)?.node === 'pve2',
+    happened: () => hasFailed(world, 'pve2'),
   },
   {
     title: 'Run pvecm expected 1 on pve1',
     about: 'This step types it as root for you. The bot never forces quorum.',
     flip: { id: 'expected-votes', on: false },
-    happened: () => !world.node('pve2').powered && world.quorate('pve1'),
+    happened: () => hasFailed(world, 'pve2') && world.quorate('pve1'),
   },
   {
     title: 'Press Start guests of pve2 elsewhere',
@@ -369,13 +374,12 @@ function failedNodeSteps({ world }: Simulator, audit: Audit): readonly GuideStep
       title: `Turn off ${node}`,
       about: 'It runs 103 nutrition, which HA manages, and 104 mongodb, which it does not.',
       flip: { id: node, on: false },
-      happened: () => !world.node(node).powered,
+      happened: () => hasFailed(world, node),
     },
     {
       title: 'Wait until HA has started 103 elsewhere',
       about: 'About 2 minutes, as on a real cluster. The alert says what is lost and what to do.',
-      happened: () =>
-        !world.node(node).powered && world.guest(103)?.node !== node && world.guest(103)?.running === true,
+      happened: () => hasFailed(world, node) && world.guest(103)?.node !== node && world.guest(103)?.running === true,
     },
     {
       title: `Press Keep lost changes, then ${RUN_IT}`,

@@ -21,3 +21,15 @@ test.each([
   const step = fourNodesTour({} as Simulator, audit).find((one) => one.title.startsWith(title))!;
   expect(await step.happened()).toBe(isTicked);
 });
+
+test.each([
+  ['runs', { powered: true }, false],
+  ['reboots for an update', { powered: false, isGoingDown: true }, false],
+  ['has lost its power', { powered: false }, true],
+])('the steps of the failover are ticked only by a failure: ovh2 %s', async (_, node, isTicked) => {
+  const world = { node: () => node, guest: () => ({ node: 'ovh3', running: true }) };
+  const steps = fourNodesTour({ world } as never, {} as never).filter(({ title }) =>
+    /^(Turn off|Wait until HA)/.test(title),
+  );
+  expect(await Promise.all(steps.map((step) => step.happened()))).toEqual([isTicked, isTicked]);
+});
