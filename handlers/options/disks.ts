@@ -68,7 +68,8 @@ function readContainerDisks(text: string): OptionReading<ContainerDisks | number
   const rootText = text.startsWith('/') ? undefined : parts.shift();
   const root = rootText === undefined ? { value: undefined } : readRootGib(rootText);
   if ('problem' in root) return root;
-  if (parts.length > MAX_NEW_MOUNTS) return { problem: `disk names more than ${MAX_NEW_MOUNTS} further disks` };
+  if (parts.length > MAX_NEW_MOUNTS)
+    return { problem: `a new container takes at most ${MAX_NEW_MOUNTS} further disks` };
   const mounts: ContainerDisks['mounts'][number][] = [];
   for (const part of parts) {
     const [, pathText, sizeText] = /^([^=:]+)[=:](.+)$/.exec(part) ?? [];
