@@ -44,7 +44,8 @@ const PEOPLE = ['Alice', 'Oscar', 'Nina', 'Vera'];
 const SLACK_CHANNEL = 'C000OPS';
 /** HA needs about two minutes for a failover. */
 const PATIENCE_MS = 300_000;
-const WAITING_NOTE = /^.*Waiting for .*…$/m;
+/** On Discord, a private note that the bot waits leaves the second text in the channel for a moment. */
+const WAITING_NOTE = /^.*(?:Waiting for .*…|Answered privately)$/m;
 
 const slackId = (person: string) => `U0000${person.toUpperCase()}`;
 
