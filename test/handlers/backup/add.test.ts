@@ -28,6 +28,19 @@ test.each([
   expect((await refusalOf('backup add', options, cluster())).why).toContain(why);
 });
 
+test('backup add takes 500 guests, and says so when there are more', async () => {
+  const lacking = (count: number) => {
+    const guests = Array.from({ length: count }, (_, index) => ({
+      vmid: 1000 + index,
+      name: `g${index}`,
+      node: 'ovh1',
+    }));
+    return { ...cluster(), guests };
+  };
+  expect((await planOf('backup add', { storage: 'backups' }, lacking(500))).intent['guests']).toHaveLength(500);
+  expect((await refusalOf('backup add', { storage: 'backups' }, lacking(501))).why).toMatch(/501 guests.*at most 500/);
+});
+
 test.each(['metabase', 'Metabase'])(
   'backup add %s asks whether that guest is meant, and its line is for it alone',
   async (job) => {

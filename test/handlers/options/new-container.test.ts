@@ -10,4 +10,9 @@ test.each<BadOptions>([
   ['ct create', { hostname: 'x'.repeat(64) }, /64 characters, 63 are allowed/],
   ['ct create', { hostname: 'a\u202eb' }, /"\\u\{202E\}" cannot be/],
   ['ct create', { hostname: 'a', template: '../etc' }, /not the name of a template/],
+  [
+    'ct create',
+    { hostname: 'a', disk: `8,${[...'abcdefghi'].map((name) => `/${name}=1`)}` },
+    /at most 8 further disks/,
+  ],
 ])('%s %j is answered with %s', expectProblem);

@@ -2,9 +2,11 @@ import { test } from 'vitest';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
 import { nodesAllowing } from '../../support/commands/fake-nodes.ts';
 import { createTask } from '../../support/commands/killed-create.ts';
-import { around, inContext, world } from '../../support/commands/scenario.ts';
+import { all, around, inContext, world } from '../../support/commands/scenario.ts';
 
 const task = { ...createTask(103, 'vzconvert'), exit: undefined };
+const upid = task.upid.replace('vzconvert:103', 'aptupdate:');
+const ofNode = all(typed({ id: upid }), world({ tasks: [{ ...task, upid, type: 'aptupdate', id: '' }] }));
 const allowed = around({ nodes: nodesAllowing('task.stop') });
 const ownToken = inContext(({ reader }) => ({ reader: { ...reader, tokenId: task.who } }));
 
@@ -13,6 +15,7 @@ test.each<Row>([
   ['has the node end the task of somebody else', { steps: [{ call: { verb: 'task.stop' } }] }, allowed],
   ['needs the node account for that', { why: /node account/ }],
   ['ends a task of the bot without the node account', { steps: [{ call: { method: 'DELETE' } }] }, ownToken],
-])('task stop %s', (_name, ...row) =>
-  expectPlan('task stop', ...row, typed({ id: task.upid }), world({ tasks: [task] })),
+  ['leaves a task of a node to Proxmox', { why: /not belong to a single guest/, next: /ovh1 → Task History/ }, ofNode],
+])('task stop %s', (_name, expected, ...given) =>
+  expectPlan('task stop', expected, typed({ id: task.upid }), world({ tasks: [task] }), ...given),
 );

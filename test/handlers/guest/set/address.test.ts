@@ -36,6 +36,7 @@ const AWAITS_NOTHING = { steps: [expect.not.objectContaining({ settle: expect.an
 // biome-ignore format: this is a table
 test.each<Row>([
   ['gives a VM its address through cloud-init', { sent: [{ ipconfig0: /^ip=10.1.0.240/ }] }, moved, typed({ vmid: '200' }), vmHas({ net0: 'virtio,bridge=vmbr0', ide2: 'local-zfs:vm-200-cloudinit,media=cdrom' })],
+  ['gives none to a VM whose network comes from a snippet', { why: /network settings from a snippet \(cicustom\)/ }, moved, typed({ vmid: '200' }), vmHas({ net0: 'virtio,bridge=vmbr0', ide2: 'local-zfs:vm-200-cloudinit,media=cdrom', cicustom: 'network=local:snippets/net.yaml' })],
   ['needs a network card', NO_CARD, moved, world({ settings: {} })],
   ['needs it on a bridge', NO_CARD, moved, setting('net0', 'name=eth0')],
   ['takes a container of a known system', PLANNED, moved, setting('ostype', 'debian')],

@@ -65,7 +65,9 @@ test('another template is a danger, and may not change the certificate', async (
   const { risks, steps } = await plan(seen, { template: 'default' });
   expect(risks.map(({ code }) => code)).toEqual(['password-ends', 'other-template']);
   expect(steps[0]?.undo).toMatchObject([{ call: { args: { template: templates.password.text } } }]);
-  expect((await refusal(seen, { template: 'plain' })).why).toContain('does not keep the certificate');
+  const { why, next } = await refusal(seen, { template: 'plain' });
+  expect(why).toContain('does not keep the certificate');
+  expect(next).toMatch(/proxy remove.*example\.org/);
 });
 
 test('the same target and further names are refused', async () => {

@@ -12,6 +12,16 @@ test('a template without a cloud-init drive is refused', async () => {
   await world.oscar.reads('The template has no cloud-init drive');
 });
 
+test.each([
+  ['net1', 'virtio,bridge=vmbr0', 'net1 would put the VM into a network'],
+  ['hostpci0', '01:00', 'hostpci0 is a device of its node'],
+])('a template with %s is refused', async (key, value, why) => {
+  const world = await openWithVmSources();
+  world.guest(9000)!.config[key] = value;
+  await world.oscar.says('vm create builder image:docker');
+  await world.oscar.reads('builder was not created', why);
+});
+
 describe('a vm create that fails', () => {
   test('on an image with another checksum leaves neither file nor VM', async () => {
     const image = { ...DEMO_VM_SETTINGS.images['debian-13'], checksum: 'a'.repeat(128) };
