@@ -172,3 +172,15 @@ test('replication may later delete what a plan has declared, and nothing that wa
   judge.accept(stateOf([inUse, { ...oldSystem, marks: later }], state.copies, written));
   expect(judge.judgeTime(stateOf([inUse], state.copies, written))).toMatchObject([{ marks: later }]);
 });
+
+test.each<[string, number, Breach[]]>([
+  ['after the twins parted', 5 * HOUR, []],
+  ['before that', -DAY, [UNDECLARED]],
+])('the last changes of a twin cover a disk only if it was added %s', (_, addedAt, expected) => {
+  const added: Holder = { ...oldData, marks: [mark('scsi1', 2, addedAt, OUTAGE)] };
+  const claims = [oldSystem, added].map(({ volid }) => deleted({ vmid, disk: volid }));
+  const [before, after] = [[oldSystem, added], []].map((old) =>
+    stateOf([...old, inUse], [copyOn([inUse])], SINCE_RESTORE),
+  );
+  expect(breaches(before!, { claims }, after!)).toEqual(expected);
+});

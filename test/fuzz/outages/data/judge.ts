@@ -123,7 +123,7 @@ export class DataJudge {
     const claims = act.claims.filter(({ fate, disk }) => fate === 'deleted' || (act.by === 'root' && disk));
     // Another node may have a disk of the same name.
     const holders = before.holders.filter(({ marks }) => marksInBoth(marks, lost).length > 0);
-    const meant = claims.map((claim) => ({ claim, marks: marksMeantBy(claim, holders, after) }));
+    const meant = claims.map((claim) => ({ claim, marks: marksMeantBy(claim, holders, after, holders) }));
     const used = meant.filter(({ marks }) => marksInBoth(marks, lost).length > 0);
     // What a guest writes while it is being stopped was on no disk before.
     const declared = marksOf(meant).map((mark) => (mark.until === before.at ? { ...mark, until: after.at } : mark));
@@ -215,8 +215,16 @@ const placeOf = ({ cluster, vmid }: GuestCopy): string => `${cluster}/${vmid}`;
 const violationsOf = ({ by }: Act, found: readonly (readonly [Breach, Marks])[]): Violation[] =>
   found.filter(([, marks]) => marks.length > 0).map(([breach, marks]) => ({ by, breach, marks }));
 
-/** The marks that a claim is about, of those that are in the place which it names. */
-function marksMeantBy(claim: SoleCopyClaim, holders: readonly Holder[], after: DataState): Marks {
+/**
+ * The marks that a claim is about, of those that are in the place which it names. A disk that a twin got later has no state
+ * in common with any other, so the disks that are deleted with it show when its last changes began.
+ */
+function marksMeantBy(
+  claim: SoleCopyClaim,
+  holders: readonly Holder[],
+  after: DataState,
+  deletedWith: readonly Holder[] = [],
+): Marks {
   const { disk, fate, isWhole, node, since, until = Infinity, vmid } = claim;
   const isVolid = disk?.includes(':');
   const isNamed = (holder: Holder) =>
@@ -227,9 +235,11 @@ function marksMeantBy(claim: SoleCopyClaim, holders: readonly Holder[], after: D
     .filter(isNamed)
     .map(({ marks }) => ofGuest(marks, vmid).filter((mark) => isVolid || (disk ?? mark.disk) === mark.disk));
   const marks = joinMarks(ofEach);
-  return isWhole
-    ? marks
-    : marksBetween(marks, (since ?? startOfLastChanges(ofEach, after)) - TOLERANCE, until + TOLERANCE);
+  if (isWhole) return marks;
+  const ownStart = since ?? startOfLastChanges(ofEach, after);
+  const ofOthers = deletedWith.map((holder) => ofGuest(holder.marks, vmid));
+  const start = ownStart < Infinity ? ownStart : startOfLastChanges(ofOthers, after);
+  return marksBetween(marks, start - TOLERANCE, until + TOLERANCE);
 }
 
 /**
